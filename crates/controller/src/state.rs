@@ -9,7 +9,7 @@ use jiff::Timestamp;
 use crate::backoff::Backoff;
 use crate::notices::Notices;
 use crate::pace::Pace;
-use crate::reconcile::{Autoscalers, Detached, Finished};
+use crate::reconcile::{Autoscalers, Detached, Finished, LastLook};
 
 /// The in-memory state of one rollout.
 pub(crate) struct ReconcileState {
@@ -33,6 +33,8 @@ pub(crate) struct ReconcileState {
     pub(crate) repair: Repair,
     /// The looks at the workload's autoscalers.
     pub(crate) autoscalers: Autoscalers,
+    /// The look at them after a release.
+    pub(crate) last_look: LastLook,
     /// Notices on their way to becoming Events.
     pub(crate) notices: Notices,
     /// When the status was last written.
@@ -91,6 +93,7 @@ impl ReconcileState {
             history: History::default(),
             repair: Repair { done: Vec::new(), backoff: Backoff::new(seed) },
             autoscalers: Autoscalers::default(),
+            last_look: LastLook::default(),
             notices: Notices::default(),
             wrote_at: None,
             outdated_until: None,

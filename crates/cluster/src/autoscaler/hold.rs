@@ -15,6 +15,10 @@ pub const DISABLED: &str = "-DisableByRollout";
 /// Annotation with the user's `behavior.scaleUp.selectPolicy`, or `None` if there was no `behavior`.
 pub const OWN_SCALE_UP: &str = "sluice.dev/original-scale-up";
 
+/// Annotation for a default `behavior` that has to outlast the hold. Without any, Kubernetes scales to the highest
+/// wish of the last five minutes, even to one that the hold has denied.
+const ADDED_BEHAVIOR: &str = "sluice.dev/added-behavior";
+
 const NO_BEHAVIOR: &str = "None";
 const DEFAULT_POLICY: &str = "Max";
 const NO_SCALING: &str = "Disabled";
@@ -91,12 +95,37 @@ fn own(autoscaler: &Value) -> Value {
     if let Some(saved) = saved.filter(|_| policy(autoscaler) == NO_SCALING) {
         let policy = if saved == "Min" { saved } else { DEFAULT_POLICY };
         spec["behavior"]["scaleUp"]["selectPolicy"] = json!(policy);
-        let is_ours = saved == NO_BEHAVIOR && spec["behavior"] == default_behavior();
-        if let Some(spec) = spec.as_object_mut().filter(|_| is_ours) {
-            spec.remove("behavior");
+        if saved == NO_BEHAVIOR && load::is_limited(autoscaler) {
+            it["metadata"]["annotations"][ADDED_BEHAVIOR] = json!("true");
+        } else if saved == NO_BEHAVIOR {
+            remove_default_behavior(&mut it);
         }
     }
     it
+}
+
+/// The autoscaler once it has forgotten what it wished for during the hold.
+pub(super) fn settled(autoscaler: &Value) -> Value {
+    let mut it = autoscaler.clone();
+    if annotation(&it, ADDED_BEHAVIOR).is_some() && Hold::on(&it).is_none() {
+        unmark(&mut it, "annotations", ADDED_BEHAVIOR);
+        remove_default_behavior(&mut it);
+    }
+    it
+}
+
+/// Carries an added `behavior` over to an update that has none.
+pub(super) fn keep_added_behavior(old: &Value, new: &mut Value) {
+    if annotation(old, ADDED_BEHAVIOR).is_some() && new["spec"]["behavior"].is_null() {
+        new["metadata"]["annotations"][ADDED_BEHAVIOR] = json!("true");
+        new["spec"]["behavior"] = default_behavior();
+    }
+}
+
+fn remove_default_behavior(it: &mut Value) {
+    if let Some(spec) = it["spec"].as_object_mut() {
+        spec.retain(|field, value| field != "behavior" || *value != default_behavior());
+    }
 }
 
 fn target_name(autoscaler: &Value) -> &str {

@@ -90,13 +90,24 @@ pub async fn set(
 ) -> Result<(), Error> {
     let mut attempt = 1;
     loop {
-        match write(client, workload, name, hold).await {
+        match write(client, workload, name, |it| wanted(it, hold)).await {
             Err(error) if error.is_conflict() && attempt < ATTEMPTS => attempt += 1,
             Err(error) if error.is_gone() => return Ok(()),
             result => return result,
         }
         tokio::time::sleep(RETRY_PAUSE).await;
     }
+}
+
+/// Removes what had to outlast the hold. It is for when the autoscalers have forgotten the release.
+///
+/// # Errors
+/// A request fails.
+pub async fn settle(client: &Client, workload: &WorkloadKey) -> Result<(), Error> {
+    for listed in list(client, workload).await? {
+        write(client, workload, name(&listed), hold::settled).await?;
+    }
+    Ok(())
 }
 
 /// An autoscaler's name.
@@ -108,12 +119,12 @@ async fn write(
     client: &Client,
     workload: &WorkloadKey,
     name: &str,
-    hold: Option<Hold>,
+    change: impl Fn(&Value) -> Value,
 ) -> Result<(), Error> {
     let object = format!("HorizontalPodAutoscaler {}/{name}", workload.key.namespace);
     let path = format!("{}/{name}", collection(workload));
     let before = wire::get(client, &object, &path).await?;
-    let after = wanted(&before, hold);
+    let after = change(&before);
     if after == before || !scales(&before, workload) {
         return Ok(());
     }
@@ -128,7 +139,7 @@ async fn write(
         body: Some(&body),
     };
     let written = wire::request_json(client, &request).await?;
-    if hold.is_none() && Hold::on(&written).is_some() {
+    if Hold::on(&after).is_none() && Hold::on(&written).is_some() {
         return Err(Error::Conflict { object, message: "the webhook still holds it".to_owned() });
     }
     info!(object, hold = ?Hold::on(&written), "switched an autoscaler");

@@ -6,7 +6,7 @@ use engine::world::Uid;
 use jiff::SignedDuration;
 use serde_json::{Value, json};
 
-use super::hold::{Hold, target, wanted};
+use super::hold::{Hold, keep_added_behavior, target, wanted};
 use crate::cached::Resource;
 use crate::caches::{Caches, Stores};
 use crate::key::Key;
@@ -67,6 +67,7 @@ pub fn admitted(caches: &Caches, namespace: &str, old: &Value, new: &Value) -> O
     // A whole object may be sent without its status.
     let mut measured = new.clone();
     measured["status"] = old["status"].clone();
+    keep_added_behavior(old, &mut measured);
     let mut stored = wanted(&measured, hold.map(|(hold, _)| hold));
     stored["status"] = new["status"].clone();
     Some(stored)

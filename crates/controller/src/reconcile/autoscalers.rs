@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::autoscaler::{self, Demand, Hold};
-use cluster::{Error, Event, Regarding};
+use cluster::{Error, Event, Regarding, WorkloadKey};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
 
@@ -19,6 +19,9 @@ const IDLE_PERIOD: SignedDuration = SignedDuration::from_secs(60);
 const REPAIRS: u32 = 3;
 /// It is then written only at one of this many looks, in case the webhook is back.
 const RETRY_EVERY: u32 = 30;
+
+/// By default, an autoscaler remembers its wishes for five minutes.
+const MEMORY: SignedDuration = SignedDuration::from_secs(330);
 
 const HELD: &str = "AutoscalerHeld";
 const NOT_HELD: &str = "AutoscalerNotHeld";
@@ -95,6 +98,34 @@ impl Autoscalers {
             remarks.extend(remark(&wanted, looks > REPAIRS));
         }
         Ok(Some(if all.is_empty() { IDLE_PERIOD } else { PERIOD }))
+    }
+}
+
+/// The one look after a release, which falls to the Rollout because the BatchRelease is gone by then. If a restart
+/// loses it, an autoscaler keeps Kubernetes' defaults spelled out until after the next release.
+#[derive(Debug, Default)]
+pub(crate) struct LastLook {
+    workload: Option<WorkloadKey>,
+    due: Option<Timestamp>,
+}
+
+impl LastLook {
+    /// Looks if that is due, and otherwise returns when it is.
+    pub(super) async fn tend(&mut self, scope: &Scope<'_>) -> Option<Timestamp> {
+        if let Some(demand) = autoscaler::demand(scope.caches(), &scope.subject.key) {
+            *self = Self { workload: Some(demand.workload), due: None };
+            return None;
+        }
+        let workload = self.workload.as_ref().filter(|_| scope.context().is_leader())?;
+        if *self.due.get_or_insert(after(scope.now(), MEMORY)) <= scope.now() {
+            match autoscaler::settle(&scope.api_client().client, workload).await {
+                Err(error) if error.is_transient() || error.is_conflict() => {
+                    self.due = Some(after(scope.now(), IDLE_PERIOD));
+                }
+                _ => *self = Self::default(),
+            }
+        }
+        self.due
     }
 }
 

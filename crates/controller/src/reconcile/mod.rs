@@ -25,7 +25,7 @@ mod statefulset_rollout;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use autoscalers::Autoscalers;
+pub(crate) use autoscalers::{Autoscalers, LastLook};
 pub(crate) use detached::{Detached, Finished};
 
 /// The result of a reconcile.
@@ -81,7 +81,10 @@ async fn dispatch(scope: &Scope<'_>, state: &mut ReconcileState) -> Option<Next>
             sequence::run::<observe::statefulset_rollout::Observed>(scope, state).await?
         }
         // A Rollout reports the other manager in its status.
-        (Front::Rollout, _) => sequence::run::<observe::rollout::Observed>(scope, state).await?,
+        (Front::Rollout, _) => {
+            let next = sequence::run::<observe::rollout::Observed>(scope, state).await?;
+            Next { wake: earlier(next.wake, state.last_look.tend(scope).await), ..next }
+        }
         (Front::BatchRelease, Some(manager)) => Next { wake: Some(manager.until), gauges: None },
         (Front::BatchRelease, None) => {
             let next = sequence::run::<observe::batch_release::Observed>(scope, state).await?;

@@ -177,3 +177,22 @@ fn the_canary_style_scales_under_real_load_and_tells_what_it_holds_back() {
         }
     });
 }
+
+#[test]
+fn an_added_behavior_stays_until_the_autoscaler_has_forgotten_a_denied_wish() {
+    in_virtual_time(async {
+        let (stage, env, user) = at_first_step("canary").await;
+        for reason in ["ScaleUpLimit", "DesiredWithinRange"] {
+            let limited = json!({"type": "ScalingLimited", "status": "True", "reason": reason});
+            let status = json!({"status": {"conditions": [limited]}});
+            stage.patch(&format!("{}/status", path(AUTOSCALERS)), &status).await.unwrap();
+            sleep(LOOK).await;
+            assert!(is_held(&replace(&stage).await));
+        }
+        user.finish().await;
+        sleep(Duration::from_secs(300)).await;
+        assert_eq!(read(&env).await["spec"]["behavior"]["scaleUp"]["selectPolicy"], "Max");
+        sleep(Duration::from_secs(60)).await;
+        assert_given_back(&env, "settled").await;
+    });
+}
