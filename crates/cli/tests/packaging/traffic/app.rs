@@ -1,60 +1,58 @@
 //! One Helm release behind the proxy: what its user does, and what must hold then.
 
 use super::FIXTURES;
-use super::client::{Client, Sender};
-use super::observer::Seen;
+use super::cases::Case;
+use super::client::{Client, Request};
+use super::observer::{Seen, condition};
 use super::rig::Rig;
 use crate::shell::{items, text};
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
 use std::sync::Mutex;
-use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 const PATIENCE: Duration = Duration::from_secs(180);
-const SAMPLE: u32 = 200;
-/// In percent. Traefik splits exactly, but starts its round anew at each change in the cluster.
-const TOLERANCE: u32 = 2;
 
 pub(super) struct App<'a> {
     pub(super) rig: &'a Rig,
     pub(super) name: String,
-    client: Mutex<Client>,
-    /// The shares that were measured, for the report.
-    shares: Mutex<Vec<String>>,
+    /// What its clients send all the time. The first is an ordinary request for `web`.
+    pub(super) requests: &'static [Request],
+    pub(super) client: Mutex<Client>,
+    /// What was measured, as lines of the report.
+    pub(super) measured: Mutex<Vec<String>>,
+    replicas: usize,
     /// The user's objects before any release.
     original: Value,
 }
 
 impl<'a> App<'a> {
     /// Returns when `v1` answers through the proxy.
-    pub(super) fn install(rig: &'a Rig, name: &str, values: &str) -> Self {
-        let (client, shares) = (Mutex::new(Client::new(name)), Mutex::default());
-        let mut app = Self { rig, name: name.to_owned(), client, shares, original: Value::Null };
+    pub(super) fn install(rig: &'a Rig, case: &Case) -> Self {
+        let (Case { name, flags, requests, .. }, shell) = (case, rig.shell());
         // The API server may not trust the webhook yet.
-        rig.shell().eventually(&format!(
-            "helm upgrade --install web {FIXTURES}/web -n {name} --create-namespace --set {values}"
+        shell.eventually(&format!(
+            "helm upgrade --install web {FIXTURES}/web -n {name} --create-namespace \
+                --set-file certificate=$WORK/pods.crt {flags}"
         ));
-        app.until("v1 answers", || Client::new(name).get(Sender::Anyone).is_ok());
-        rig.shell()
-            .run(&format!("kubectl wait pods --all --for=condition=Ready --timeout=3m -n {name}"));
+        let values = shell.json(&format!("helm get values web --all -o json -n {name}"));
+        let mut app = Self {
+            rig,
+            name: name.clone(),
+            requests,
+            client: Mutex::new(Client::new(name)),
+            measured: Mutex::default(),
+            replicas: serde_json::from_value(values["replicas"].clone()).unwrap(),
+            original: Value::Null,
+        };
+        let pods = app.waits_for_pods("v1", app.replicas * items(&values["workloads"]).len());
+        if values["unready"] == true {
+            app.make_ready(&pods);
+        }
+        app.until("v1 answers", || requests.iter().all(|it| Client::new(name).get(*it).is_ok()));
+        shell.run(&format!("kubectl wait pods --all --for=condition=Ready --timeout=3m -n {name}"));
         app.original = app.objects();
         app
-    }
-
-    /// Sends requests until the channel closes.
-    pub(super) fn send_requests(&self, stop: &Receiver<()>) {
-        while stop.recv_timeout(Duration::from_millis(100)) == Err(RecvTimeoutError::Timeout) {
-            let mut client = self.client.lock().unwrap();
-            self.get(&mut client, Sender::Anyone);
-            self.get(&mut client, Sender::Tester);
-        }
-    }
-
-    fn get(&self, client: &mut Client, sender: Sender) -> Option<String> {
-        let failed = |error: &_| self.note(format!("A REQUEST FAILED: {error}"));
-        client.get(sender).inspect_err(failed).ok()
     }
 
     /// Runs a command of the user's in the namespace.
@@ -67,10 +65,31 @@ impl<'a> App<'a> {
 
     /// Helm applies every object on the server's side, without force.
     #[track_caller]
-    pub(super) fn deploy(&self, tag: &str) {
+    pub(super) fn set(&self, values: &str) {
         self.run(&format!(
-            "helm upgrade web {FIXTURES}/web --server-side=true --reuse-values --set tag={tag}"
+            "helm upgrade web {FIXTURES}/web --server-side=true --reuse-values --set '{values}'"
         ));
+    }
+
+    #[track_caller]
+    pub(super) fn deploy(&self, tag: &str) {
+        self.set(&format!("tag={tag}"));
+    }
+
+    /// For Pods of a template with the value `unready`.
+    #[track_caller]
+    pub(super) fn make_ready(&self, pods: &[String]) {
+        let pods = pods.join(" ");
+        self.run(&format!(
+            "kubectl annotate pods {pods} --overwrite simcluster.sluice.dev/ready-after=1s"
+        ));
+    }
+
+    /// Returns when the operator has rolled back.
+    #[track_caller]
+    pub(super) fn abort(&self) {
+        self.run("sluice abort rollout/web");
+        self.ends_at("v1");
     }
 
     #[track_caller]
@@ -80,61 +99,88 @@ impl<'a> App<'a> {
 
     #[track_caller]
     pub(super) fn waits_at(&self, step: u32) {
-        self.until_seen(&format!("step {step} waits for approval"), |seen| {
-            let status = &seen.rollout["status"];
-            status["currentStepIndex"] == step && status["currentStepState"] == "StepPaused"
+        self.rollout_waits_at("web", step);
+    }
+
+    #[track_caller]
+    pub(super) fn rollout_waits_at(&self, rollout: &str, step: u32) {
+        self.until_seen(&format!("step {step} of {rollout} waits for approval"), |seen| {
+            let status = &seen.statuses[rollout];
+            status["currentStepIndex"] == step
+                && status["currentStepState"] == "StepPaused"
+                && ["Blocked", "TrafficDiverged"].iter().all(|it| condition(status, it).is_null())
         });
+    }
+
+    #[track_caller]
+    pub(super) fn has_condition(&self, kind: &str, reason: &str) {
+        self.until_seen(&format!("the Rollout is {kind} with {reason}"), |seen| {
+            condition(&seen.statuses["web"], kind)["reason"] == reason
+        });
+    }
+
+    /// A pipeline that waits for the pause must learn of the block, in these words.
+    #[track_caller]
+    pub(super) fn is_blocked(&self, reason: &str, words: &str) {
+        self.has_condition("Blocked", reason);
+        let said = self.rig.shell().run(&format!(
+            "sluice status rollout/web --for=paused --blocked-after 1s --timeout 3m -n {} 2>&1 \
+                || echo exit $?",
+            self.name
+        ));
+        assert!(said.ends_with("exit 3") && said.contains(words), "{}: {said}", self.name);
+    }
+
+    /// Gives a new operator the chance to do what it must not.
+    #[track_caller]
+    pub(super) fn outlasts_an_operator(&self) {
+        let kills = self.rig.kills();
+        self.until("an operator has come and gone", || self.rig.kills() > kills + 1);
     }
 
     #[track_caller]
     pub(super) fn says(&self, words: &str) {
-        let says = |seen: &Seen| seen.rollout["status"].to_string().contains(words);
+        let says = |seen: &Seen| seen.statuses["web"].to_string().contains(words);
         self.until_seen(&format!("the Rollout says {words:?}"), says);
     }
 
-    /// Waits until `new` answers this share of the requests, and `v1` the others.
-    #[track_caller]
-    pub(super) fn splits(&self, sender: Sender, new: &str, percent: u32) {
-        let tolerance = if matches!(percent, 0 | 100) { 0 } else { TOLERANCE * SAMPLE / 100 };
-        self.until(&format!("{new} answers {percent}% of {sender:?}"), || {
-            sleep(Duration::from_secs(1));
-            let (mut client, mut counts) = (self.client.lock().unwrap(), BTreeMap::new());
-            for tag in (0..SAMPLE).filter_map(|_| self.get(&mut client, sender)) {
-                *counts.entry(tag).or_insert(0_u32) += 1;
-            }
-            self.note(format!("{sender:?} gets {counts:?}"));
-            let [new, old] = [new, "v1"].map(|tag| counts.remove(tag).unwrap_or(0));
-            let fits = old + new == SAMPLE && new.abs_diff(percent * SAMPLE / 100) <= tolerance;
-            let measured = f64::from(new * 100) / f64::from(SAMPLE);
-            self.shares.lock().unwrap().extend(fits.then(|| format!("{measured}/{percent}")));
-            fits
-        });
-    }
-
-    /// How many requests of this sender a version has answered so far.
-    pub(super) fn answered(&self, sender: Sender, tag: &str) -> u32 {
-        let client = self.client.lock().unwrap();
-        client.answers.get(&(sender, tag.to_owned())).copied().unwrap_or(0)
+    pub(super) fn pods_of(&self, tag: &str) -> Vec<String> {
+        self.seen(|seen| seen.pods.iter().filter(|it| it.1 == tag).map(|it| it.0.clone()).collect())
     }
 
     pub(super) fn has_pods_of(&self, tag: &str) -> bool {
-        self.rig.observer.with(&self.name, |seen| seen.pods.values().any(|it| it == tag))
+        !self.pods_of(tag).is_empty()
+    }
+
+    #[track_caller]
+    pub(super) fn waits_for_pods(&self, tag: &str, count: usize) -> Vec<String> {
+        self.until(&format!("{tag} has {count} Pods"), || self.pods_of(tag).len() == count);
+        self.pods_of(tag)
+    }
+
+    /// Whether a ready Pod of this version has ever been behind the Service.
+    pub(super) fn has_served(&self, service: &str, tag: &str) -> bool {
+        self.seen(|seen| seen.served.contains(&(service.to_owned(), tag.to_owned())))
     }
 
     /// Waits until the Pods are those of one version, and the user's objects are as they were.
     #[track_caller]
     pub(super) fn is_all(&self, tag: &str) {
-        self.until_seen(&format!("all Pods are {tag}"), |seen| seen.pods.values().eq([tag; 4]));
+        self.until_seen(&format!("all Pods are {tag}"), |seen| {
+            seen.tags().eq(vec![tag; self.replicas])
+        });
         self.has_objects(&self.original);
-        self.splits(Sender::Anyone, tag, 100);
+        self.reaches(self.requests[0], tag);
     }
 
     /// The same once the operator has ended the release.
     #[track_caller]
     pub(super) fn ends_at(&self, tag: &str) {
         self.until_seen("the release has ended", |seen| {
-            let status = &seen.rollout["status"];
-            status["phase"] == "Healthy" && status["traffic"].is_null()
+            let status = &seen.statuses["web"];
+            status["phase"] == "Healthy"
+                && status["traffic"].is_null()
+                && status["trafficShare"].is_null()
         });
         self.is_all(tag);
     }
@@ -180,18 +226,8 @@ impl<'a> App<'a> {
         items(&list["items"]).iter().map(essence).collect()
     }
 
-    /// Prints the counts, and returns whether no request failed and the stable Service was never empty.
-    pub(super) fn report(&self) -> bool {
-        let (client, shares) = (self.client.lock().unwrap(), self.shares.lock().unwrap().join(" "));
-        let (answers, failures) = (client.answers.values().sum::<u32>(), client.failures);
-        let was_emptied = self.rig.observer.with(&self.name, |seen| seen.was_emptied);
-        let empty = if was_emptied { "; THE STABLE SERVICE WAS EMPTY" } else { "" };
-        println!("{:<30} {answers:>5} answered, {failures} failed; {shares}{empty}", self.name);
-        failures == 0 && !was_emptied
-    }
-
     pub(super) fn print_journal(&self) {
-        for (at, line) in self.rig.observer.with(&self.name, |seen| seen.journal.clone()) {
+        for (at, line) in self.seen(|seen| seen.journal.clone()) {
             eprintln!("{} {at:>5.1} {line}", self.name);
         }
     }
@@ -200,13 +236,17 @@ impl<'a> App<'a> {
         self.rig.observer.note(&self.name, line);
     }
 
-    #[track_caller]
-    fn until_seen(&self, what: &str, holds: impl Fn(&Seen) -> bool) {
-        self.until(what, || self.rig.observer.with(&self.name, |seen| holds(seen)));
+    pub(super) fn seen<T>(&self, look: impl FnOnce(&mut Seen) -> T) -> T {
+        self.rig.observer.with(&self.name, look)
     }
 
     #[track_caller]
-    fn until(&self, what: &str, mut holds: impl FnMut() -> bool) {
+    pub(super) fn until_seen(&self, what: &str, holds: impl Fn(&Seen) -> bool) {
+        self.until(what, || self.seen(|seen| holds(seen)));
+    }
+
+    #[track_caller]
+    pub(super) fn until(&self, what: &str, mut holds: impl FnMut() -> bool) {
         let deadline = Instant::now() + PATIENCE;
         while !holds() {
             assert!(Instant::now() < deadline, "{}: waited in vain until {what}", self.name);

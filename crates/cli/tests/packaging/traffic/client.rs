@@ -2,22 +2,59 @@
 
 use super::PROXY;
 use std::collections::BTreeMap;
+use std::fmt;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Sender {
-    Anyone,
-    /// Has the header that the first step matches.
-    Tester,
+pub(super) struct Request {
+    path: &'static str,
+    /// Whether it has the header that steps match.
+    is_tester: bool,
+    /// Where it must arrive in every version: the workload, its port, and the header `x-role` there.
+    pub(super) workload: &'static str,
+    port: u16,
+    role: &'static str,
+}
+
+/// The role that every request claims.
+const CLAIMED: &str = "admin";
+
+pub(super) const ANYONE: Request =
+    Request { path: "/", is_tester: false, workload: "web", port: 8080, role: CLAIMED };
+pub(super) const TESTER: Request = ANYONE.of_tester();
+pub(super) const ENCRYPTED: Request = Request { port: 8443, ..ANYONE };
+pub(super) const ADMIN: Request = Request { path: "/admin", port: 8081, ..ANYONE };
+pub(super) const API: Request = Request { path: "/api/items", role: "guest", ..ANYONE };
+pub(super) const ORDERS: Request = Request { path: "/api/orders", ..API };
+pub(super) const CART: Request = Request { path: "/cart", workload: "cart", ..ANYONE };
+pub(super) const EXPORT: Request = Request { path: "/?format=json", ..CART };
+
+impl Request {
+    pub(super) const fn of_tester(self) -> Self {
+        Self { is_tester: true, ..self }
+    }
+
+    /// The version in a Pod's answer, if nothing else about it is different.
+    fn version(self, answer: &str) -> io::Result<String> {
+        let place = format!(" {}:{} {}", self.workload, self.port, self.role);
+        let astray = || io::Error::other(format!("it arrived as {answer}"));
+        answer.strip_suffix(&place).map(str::to_owned).ok_or_else(astray)
+    }
+}
+
+impl fmt::Display for Request {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(&format!("{}{}", self.path, if self.is_tester { " (tester)" } else { "" }))
+    }
 }
 
 pub(super) struct Client {
     host: String,
     connection: Option<BufReader<TcpStream>>,
     /// How many requests each version has answered.
-    pub(super) answers: BTreeMap<(Sender, String), u32>,
+    pub(super) answers: BTreeMap<(Request, String), u32>,
     pub(super) failures: u32,
 }
 
@@ -28,22 +65,24 @@ impl Client {
     }
 
     /// Returns the version that answered.
-    pub(super) fn get(&mut self, sender: Sender) -> io::Result<String> {
-        let result = self.exchange(sender);
+    pub(super) fn get(&mut self, request: Request) -> io::Result<String> {
+        let result = self.exchange(request).and_then(|answer| request.version(&answer));
         match &result {
-            Ok(tag) => *self.answers.entry((sender, tag.clone())).or_default() += 1,
+            Ok(tag) => *self.answers.entry((request, tag.clone())).or_default() += 1,
             Err(_) => self.failures += 1,
         }
         result
     }
 
-    fn exchange(&mut self, sender: Sender) -> io::Result<String> {
+    fn exchange(&mut self, request: Request) -> io::Result<String> {
         let connect = || TcpStream::connect(PROXY).map(BufReader::new);
         let mut connection = self.connection.take().map_or_else(connect, Ok)?;
         connection.get_ref().set_read_timeout(Some(Duration::from_secs(30)))?;
-        let header = if sender == Sender::Tester { "x-tester: yes\r\n" } else { "" };
-        let request = format!("GET / HTTP/1.1\r\nHost: {}\r\n{header}\r\n", self.host);
-        connection.get_mut().write_all(request.as_bytes())?;
+        let header = if request.is_tester { "x-tester: yes\r\n" } else { "" };
+        let (path, host) = (request.path, &self.host);
+        let text =
+            format!("GET {path} HTTP/1.1\r\nHost: {host}\r\nx-role: {CLAIMED}\r\n{header}\r\n");
+        connection.get_mut().write_all(text.as_bytes())?;
         let lines = (&mut connection).lines();
         let head = lines.take_while(|line| !line.as_ref().is_ok_and(String::is_empty));
         let head = head.collect::<io::Result<Vec<_>>>()?;

@@ -1,10 +1,10 @@
-//! Watches the Pods, EndpointSlices and Rollout of each namespace, and keeps a journal for a failure.
+//! Watches the Pods, EndpointSlices and Rollouts of each namespace, and keeps a journal for a failure.
 
 use super::pods::{self, Servers};
 use crate::kubelet::Process;
 use crate::shell::{Shell, items, text};
 use serde_json::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::BufReader;
 use std::process::Stdio;
 use std::sync::{Arc, Mutex};
@@ -14,13 +14,16 @@ use std::time::Instant;
 /// What is known of one namespace.
 #[derive(Default)]
 pub(super) struct Seen {
-    pub(super) rollout: Value,
+    /// The status of each Rollout, by its name.
+    pub(super) statuses: Value,
     /// The tag of each Pod, also of those that terminate.
     pub(super) pods: BTreeMap<String, String>,
     /// The ready endpoints in each slice of the stable Service.
     stable: BTreeMap<String, usize>,
     /// Whether the stable Service has ever lost its last ready endpoint.
     pub(super) was_emptied: bool,
+    /// Each Service and tag of which there has ever been a ready endpoint.
+    pub(super) served: BTreeSet<(String, String)>,
     pub(super) journal: Vec<(f32, String)>,
 }
 
@@ -35,7 +38,7 @@ impl Observer {
     pub(super) fn start(shell: &Shell) -> (Self, [Process; 3]) {
         let observer = Self { started: Instant::now(), namespaces: Arc::default() };
         let mut servers = Servers::new(shell);
-        let pods = observer.watch(shell, "pods -l app=web", move |seen, pod, deleted| {
+        let pods = observer.watch(shell, "pods -l app", move |seen, pod, deleted| {
             servers.follow(pod, deleted);
             seen.pod(pod, deleted)
         });
@@ -81,6 +84,11 @@ impl Observer {
 }
 
 impl Seen {
+    /// The tags of the Pods of the workload `web`.
+    pub(super) fn tags(&self) -> impl Iterator<Item = &str> {
+        self.pods.iter().filter(|(name, _)| name.starts_with("web-")).map(|(_, tag)| tag.as_str())
+    }
+
     fn pod(&mut self, pod: &Value, deleted: bool) -> Option<String> {
         let name = text(&pod["metadata"]["name"]);
         if deleted {
@@ -100,6 +108,7 @@ impl Seen {
         let mut tags: Vec<_> = ready.map(|it| tag(it).unwrap_or_default()).collect();
         tags.sort();
         tags.retain(|_| !deleted);
+        self.served.extend(tags.iter().map(|tag| (service.to_owned(), tag.clone())));
         if service == "web" {
             let had_some = self.stable.values().any(|ready| *ready > 0);
             self.stable.insert(text(&metadata["name"]).to_owned(), tags.len());
@@ -109,10 +118,18 @@ impl Seen {
     }
 
     fn rollout(&mut self, rollout: &Value) -> Option<String> {
-        self.rollout = rollout.clone();
-        let status = rollout.get("status")?;
+        let (name, status) = (text(&rollout["metadata"]["name"]), rollout.get("status")?);
+        self.statuses[name] = status.clone();
         let (step, state) = (&status["currentStepIndex"], text(&status["currentStepState"]));
         let (phase, message) = (text(&status["phase"]), text(&status["message"]));
-        Some(format!("{phase} {step} {state}: {message} {}", status["traffic"]))
+        let (intent, share) = (&status["traffic"], &status["trafficShare"]);
+        let diverged = text(&condition(status, "TrafficDiverged")["reason"]);
+        Some(format!("{name} {phase} {step} {state}: {message} {intent} {share} {diverged}"))
     }
+}
+
+/// Null unless it is true.
+pub(super) fn condition<'a>(status: &'a Value, kind: &str) -> &'a Value {
+    let mut conditions = items(&status["conditions"]).iter();
+    conditions.find(|it| it["type"] == kind && it["status"] == "True").unwrap_or(&Value::Null)
 }

@@ -1,21 +1,27 @@
-//! The servers of the simulated Pods: each answers on its Pod's address with the tag of its image.
+//! The servers of the simulated Pods: each answers on its Pod's address with the tag of its image, and
+//! with where and how the request has arrived.
 
 use crate::shell::{Shell, items, text};
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{Api, Patch, PatchParams};
 use kube::config::Kubeconfig;
+use process::tls::{CertResolver, Identity};
+use rustls::pki_types::PrivatePkcs8KeyDer;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::io;
-use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
-use tokio::net::{TcpListener, TcpStream};
+use std::sync::Arc;
+use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader};
+use tokio::net::TcpListener;
 use tokio::runtime::{Builder, Runtime};
-use tokio::task::{JoinHandle, JoinSet};
+use tokio::task::JoinSet;
+use tokio_rustls::TlsAcceptor;
 
 pub(super) struct Servers {
     runtime: Runtime,
     client: kube::Client,
-    by_pod: BTreeMap<String, JoinHandle<()>>,
+    tls: TlsAcceptor,
+    by_pod: BTreeMap<String, JoinSet<()>>,
 }
 
 impl Servers {
@@ -23,17 +29,22 @@ impl Servers {
         let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
         let kubeconfig = Kubeconfig::read_from(&shell.env["KUBECONFIG"]).unwrap();
         let client = runtime.block_on(async { kube::Client::try_from(kubeconfig) }).unwrap();
-        Self { runtime, client, by_pod: BTreeMap::new() }
+        Self { runtime, client, tls: certify(shell), by_pod: BTreeMap::new() }
     }
 
     /// A server listens while its container runs. Then its connections close, and new ones are refused.
     pub(super) fn follow(&mut self, pod: &Value, deleted: bool) {
         let (uid, status) = (text(&pod["metadata"]["uid"]), &pod["status"]);
         if deleted || status["containerStatuses"][0]["state"]["running"].is_null() {
-            self.by_pod.remove(uid).inspect(JoinHandle::abort);
+            self.by_pod.remove(uid);
         } else if !self.by_pod.contains_key(uid) {
-            let server = serve(text(&status["podIP"]).to_owned(), tag(pod).to_owned());
-            self.by_pod.insert(uid.to_owned(), self.runtime.spawn(server));
+            let servers = self.by_pod.entry(uid.to_owned()).or_default();
+            for (port, tls) in [(8080, None), (8081, None), (8443, Some(self.tls.clone()))] {
+                let address = format!("{}:{port}", text(&status["podIP"]));
+                let name =
+                    format!("{} {}:{port}", tag(pod), text(&pod["metadata"]["labels"]["app"]));
+                servers.spawn_on(serve(address, name, tls), self.runtime.handle());
+            }
         }
         let is_ready = |it: &Value| it["type"] == "Ready" && it["status"] == "True";
         if pod["metadata"]["deletionTimestamp"].is_string()
@@ -61,21 +72,43 @@ pub(super) fn tag(pod: &Value) -> &str {
     text(&pod["spec"]["containers"][0]["image"]).trim_start_matches("web:")
 }
 
-async fn serve(address: String, tag: String) {
-    let listener = TcpListener::bind((address, 8080)).await.unwrap();
-    let response = format!("HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n{tag}", tag.len());
+/// Makes the certificate of all Pods, and leaves it in `$WORK/pods.crt`.
+fn certify(shell: &Shell) -> TlsAcceptor {
+    let own = rcgen::generate_simple_self_signed(["pods.test".to_owned()]).unwrap();
+    std::fs::write(shell.path("pods.crt"), own.cert.pem()).unwrap();
+    let key = PrivatePkcs8KeyDer::from(own.signing_key.serialize_der());
+    let resolver = CertResolver::default();
+    resolver.set(Identity::new(vec![own.cert.der().clone()], key.into()).unwrap());
+    let mut config = resolver.server_config();
+    config.alpn_protocols.clear();
+    Arc::new(config).into()
+}
+
+async fn serve(address: String, name: String, tls: Option<TlsAcceptor>) {
+    let listener = TcpListener::bind(address).await.unwrap();
     let mut connections = JoinSet::new();
     loop {
-        connections.spawn(answer(listener.accept().await.unwrap().0, response.clone()));
+        let (stream, name, tls) = (listener.accept().await.unwrap().0, name.clone(), tls.clone());
+        connections.spawn(async move {
+            match tls {
+                Some(tls) => answer(tls.accept(stream).await?, &name).await,
+                None => answer(stream, &name).await,
+            }
+        });
     }
 }
 
-async fn answer(mut stream: TcpStream, response: String) -> io::Result<()> {
-    let (reader, mut writer) = stream.split();
-    let mut lines = BufReader::new(reader).lines();
+async fn answer(stream: impl AsyncRead + AsyncWrite + Unpin, name: &str) -> io::Result<()> {
+    let (mut lines, mut role) = (BufReader::new(stream).lines(), String::new());
     while let Some(line) = lines.next_line().await? {
-        if line.is_empty() {
-            writer.write_all(response.as_bytes()).await?;
+        if let Some(value) = line.strip_prefix("X-Role: ") {
+            role += value;
+        } else if line.is_empty() {
+            let body = format!("{name} {}", std::mem::take(&mut role));
+            let response =
+                format!("HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n{body}", body.len());
+            lines.get_mut().write_all(response.as_bytes()).await?;
+            lines.get_mut().flush().await?;
         }
     }
     Ok(())

@@ -40,7 +40,7 @@ impl Rig {
         let traefik = format!(
             "exec traefik --global.checknewversion=false --global.sendanonymoususage=false \
                 --entrypoints.web.address={PROXY} --providers.kubernetesgateway \
-                --providers.kubernetesingressnginx \
+                --providers.kubernetesingress --providers.kubernetesingressnginx \
                 --providers.kubernetesingressnginx.proxynextupstream=off >$WORK/traefik.log 2>&1"
         );
         let traefik = Process(shell.command(&traefik).spawn().unwrap());

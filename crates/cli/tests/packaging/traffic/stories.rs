@@ -1,7 +1,7 @@
 //! What happens to an app. The steps are a header match, 10% and 70%; then a partition or blue-green has 100%.
 
 use super::app::App;
-use super::client::Sender::{Anyone, Tester};
+use super::client::{ANYONE, TESTER};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Style {
@@ -23,31 +23,27 @@ impl Style {
 /// Follows the three routed steps of a version that is deployed.
 fn route(app: &App<'_>, tag: &str) {
     match_header(app, tag);
-    assert_eq!(app.answered(Anyone, tag), 0, "{}: {tag} got requests too early", app.name);
-    raise_share(app, tag);
-}
-
-fn match_header(app: &App<'_>, tag: &str) {
-    app.waits_at(1);
-    app.splits(Tester, tag, 100);
-    app.splits(Anyone, tag, 0);
-}
-
-fn raise_share(app: &App<'_>, tag: &str) {
     for (step, percent) in [(2, 10), (3, 70)] {
         app.approve();
         app.waits_at(step);
-        app.splits(Anyone, tag, percent);
+        app.splits(ANYONE, tag, percent);
     }
     // The first step's match is gone.
-    app.splits(Tester, tag, 70);
+    app.splits(TESTER, tag, 70);
+}
+
+pub(super) fn match_header(app: &App<'_>, tag: &str) {
+    app.waits_at(1);
+    app.matches(TESTER, tag);
+    app.splits(ANYONE, tag, 0);
+    app.never_reached(ANYONE, tag);
 }
 
 fn finish(app: &App<'_>, style: Style, tag: &str) {
     app.approve();
     if style == Style::BlueGreen {
         app.waits_at(4);
-        app.splits(Anyone, tag, 100);
+        app.splits(ANYONE, tag, 100);
         app.approve();
     }
     app.ends_at(tag);
@@ -58,19 +54,20 @@ pub(super) fn to_the_third_step(app: &App<'_>, _: Style) {
     route(app, "v2");
 }
 
-/// With an apply of the same chart in the middle, which takes away the pin and the weights.
+/// With an apply of the same chart in the middle, which takes away an HTTPRoute's weights, but not the pin.
 pub(super) fn release(app: &App<'_>, style: Style) {
     to_the_third_step(app, style);
-    let version = || app.run("kubectl get service web -o jsonpath={.metadata.resourceVersion}");
-    let (routed, before) = (app.objects(), version());
+    let generation = || app.run("kubectl get httproutes -o jsonpath={..metadata.generation}");
+    let (routed, before) = (app.objects(), generation());
     app.deploy("v2");
-    assert_ne!(version(), before, "{}: the apply changed nothing", app.name);
+    assert!(before.is_empty() || generation() != before, "{}: the apply changed nothing", app.name);
     app.has_objects(&routed);
-    app.splits(Anyone, "v2", 70);
+    app.splits(ANYONE, "v2", 70);
+    assert!(!app.has_served("web", "v2"), "{}: the pin was gone", app.name);
     finish(app, style, "v2");
 }
 
-/// By Helm, whose apply also takes away the pin and the weights.
+/// By Helm, whose apply also takes away an HTTPRoute's weights.
 pub(super) fn rollback(app: &App<'_>, style: Style) {
     to_the_third_step(app, style);
     app.run("helm rollback web 1 --server-side=true");
@@ -82,16 +79,11 @@ pub(super) fn third_version(app: &App<'_>, style: Style) {
     app.deploy("v3");
     if style == Style::BlueGreen {
         app.says("please rollback first");
-        app.splits(Anyone, "v2", 70);
+        app.splits(ANYONE, "v2", 70);
         assert!(!app.has_pods_of("v3"), "{}: the third version is not held", app.name);
-        app.run("sluice abort rollout/web");
-        app.ends_at("v1");
-        assert_eq!(app.answered(Anyone, "v3") + app.answered(Tester, "v3"), 0, "{}", app.name);
-    } else if style == Style::Partition {
-        // Too few stable Pods are left, so the 70% are spread over all Pods until the first step is routed.
-        match_header(app, "v3");
-        raise_share(app, "v3");
-        finish(app, style, "v3");
+        app.abort();
+        app.never_reached(ANYONE, "v3");
+        app.never_reached(TESTER, "v3");
     } else {
         route(app, "v3");
         finish(app, style, "v3");
@@ -121,6 +113,5 @@ pub(super) fn forbidden(app: &App<'_>) {
 /// Goes on after [`forbidden`], and is rolled back by the operator.
 pub(super) fn granted(app: &App<'_>, _: Style) {
     route(app, "v2");
-    app.run("sluice abort rollout/web");
-    app.ends_at("v1");
+    app.abort();
 }
