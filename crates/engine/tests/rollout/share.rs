@@ -2,7 +2,7 @@
 
 use engine::front::Style;
 use engine::front::rollout::ConditionKind::{self, Blocked, TrafficDiverged};
-use engine::front::rollout::{Action, Pause, Reason, StepState, World, decide};
+use engine::front::rollout::{Action, Finalising, Pause, Reason, StepState, World, decide};
 use engine::quantity::IntOrPercent::Int;
 use engine::traffic::{CanaryPods, EffectiveShare, Routing, Split, TrafficProblem};
 use engine::world::PodFields;
@@ -271,4 +271,28 @@ fn on_the_way_to_an_unrouted_step_the_new_pods_get_no_more_than_its_part() {
     let mut world = shared(2, 50);
     world.rollout.traffic.as_mut().expect("routed").steps[1] = None;
     assert_eq!(writes(&mut world), ["0: v1 all 50%", "4: - all 50%", "8: - all -", "12: - - -"]);
+}
+
+#[test]
+fn a_deployments_own_pods_of_the_canarys_template_count_as_updated() {
+    let mut world = routed(upgrading(3));
+    world.rollout.style = Style::Canary;
+    set(&mut world, |it| it.own_hash = Some("own-v2".to_owned()));
+    ready(&mut world, 3, 1);
+    network(&mut world).stable_pods.insert("own-v2".to_owned(), 1);
+    assert_eq!((share(&world).updated, share(&world).abandoned), (40, 0));
+}
+
+#[test]
+fn a_leftover_pod_stays_abandoned_while_a_deployment_takes_over() {
+    let mut world = with_pod(routed(upgrading(3)), 0, None);
+    world.rollout.style = Style::Canary;
+    canary(&mut world, |it| it.finalising = Some(Finalising::ResumeWorkload));
+    set(&mut world, |it| {
+        let pod = (*it.updated_pods.pods[0]).clone();
+        it.updated_pods.others = vec![PodFields { revision: "left".to_owned(), ..pod }.into()];
+    });
+    ready(&mut world, 2, 1);
+    network(&mut world).stable_pods.extend([("left".to_owned(), 1), ("canary".to_owned(), 1)]);
+    assert_eq!((share(&world).updated, share(&world).abandoned), (40, 20));
 }

@@ -16,12 +16,17 @@ pub(super) fn effective(cx: &Reconcile<'_>) -> Option<EffectiveShare> {
     let released = cx.workload().filter(|it| !change::changed(cx, it));
     let updated = released.map_or(&canary.pod_template_hash, |it| &it.pod_template_hash);
     // A Deployment that takes over from its canary runs the revision under a second label.
+    let own = released.and_then(|it| it.own_hash.as_deref());
     let takes_over = cx.world.rollout.style == Style::Canary && canary.finalising.is_some();
+    let is_of_canary = |label: &str| {
+        let mut older = released.iter().flat_map(|it| &it.updated_pods.others);
+        takes_over && older.all(|pod| pod.revision != label)
+    };
     let rolls_back = cx.stage() == Some(Reason::Cancelling);
     Some(EffectiveShare::of(network, |pods| {
         if label::is_of_revision(pods, stable) {
             Side::Stable
-        } else if !rolls_back && (pods == updated || takes_over) {
+        } else if !rolls_back && (pods == updated || Some(pods) == own || is_of_canary(pods)) {
             Side::Updated
         } else {
             Side::Abandoned
