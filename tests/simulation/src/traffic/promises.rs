@@ -16,6 +16,7 @@ pub(super) struct Promises {
     now: Duration,
     /// When there last was something to react to. What the operator does by itself gets no reaction time.
     provoked: Duration,
+    last_mishap: Duration,
     /// When each promise about the status last held.
     held: BTreeMap<&'static str, Duration>,
     /// Whether a mishap of this release can explain a lack of stable Pods.
@@ -52,6 +53,9 @@ impl Promises {
     }
 
     pub(super) fn note(&mut self, mishap: Mishap) {
+        if mishap == Mishap::Apply || mishap.moves_pods_or_steps() {
+            self.last_mishap = self.now;
+        }
         if mishap.moves_pods_or_steps() {
             (self.is_shaken, self.switched) = (true, None);
             self.provoke();
@@ -67,8 +71,10 @@ impl Promises {
             Some(step) => self.leak_in_step(scene, step),
             None => self.leak_between_steps(scene),
         };
-        let mut broken = vec![("leak", leak), ("pause", self.early_pause(scene, tick))];
-        broken.retain(|_| now - self.provoked > REACTION);
+        let mut broken = vec![
+            ("leak", leak.filter(|_| now - self.provoked > REACTION)),
+            ("pause", self.early_pause(scene, tick)),
+        ];
         for (name, fault) in [
             ("report", wrong_report(scene)),
             ("condition", wrong_condition(scene)),
@@ -171,7 +177,9 @@ impl Promises {
             _ if scene.is_paused() => {
                 let ends = step.seconds.map(|it| Instant::now() + Duration::from_secs(it));
                 self.pause = Some(Pause { image: scene.released.clone(), index, ends });
-                (!counts).then(|| format!("step {index} begins to wait at {}%", scene.updated()))
+                let is_known = self.now - self.last_mishap > REACTION;
+                (!counts && is_known)
+                    .then(|| format!("step {index} begins to wait at {}%", scene.updated()))
             }
             _ => None,
         }

@@ -9,8 +9,6 @@ use crate::testbed::Testbed;
 
 /// How long the operator may take to follow or report what somebody else did.
 pub(super) const REACTION: Duration = Duration::from_secs(1);
-/// What one injected fault costs: the longest delay of a request, or the pause before its retry.
-const FAULT: Duration = Duration::from_secs(2);
 
 const LEASES: Collection = Collection::known("coordination.k8s.io", "leases");
 
@@ -28,16 +26,27 @@ pub(super) struct ReactionClock {
 impl ReactionClock {
     pub(super) fn advance(&mut self, testbed: &Testbed, tick: Duration) {
         let faults = testbed.faults.log();
-        // Only `Mishap::MuteOperator` refuses requests, and that must be noticed.
-        let hinders =
-            |line: &&String| !["/leases", "/events", "refused"].iter().any(|it| line.contains(it));
-        self.owed += faults[self.seen_faults..].iter().filter(hinders).map(|_| FAULT).sum();
+
+        self.owed += faults[self.seen_faults..].iter().map(|line| cost(line)).sum();
         self.seen_faults = faults.len();
         self.is_hindered = !self.owed.is_zero() || !leads(testbed);
         self.owed = self.owed.saturating_sub(tick);
         if !self.is_hindered {
             self.now += tick;
         }
+    }
+}
+
+/// What a fault in the log costs: the longest delay of its request, or the pause before the retry.
+fn cost(fault: &str) -> Duration {
+    let has = |words: &[&str]| words.iter().any(|it| fault.contains(it));
+    // Only `Mishap::MuteOperator` refuses requests, and that must be noticed.
+    if has(&["/leases", "/events", "refused"]) {
+        Duration::ZERO
+    } else if has(&["Slow", "Throttled", " GET "]) {
+        Duration::from_secs(2)
+    } else {
+        Duration::from_millis(500)
     }
 }
 

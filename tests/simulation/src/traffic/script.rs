@@ -82,6 +82,8 @@ pub enum Cue {
     After(u64),
     /// In the pause of this step.
     Pause(u32),
+    /// This many seconds after the last step.
+    Ending(u64),
 }
 
 /// What happens in mid-release.

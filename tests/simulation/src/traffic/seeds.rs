@@ -48,9 +48,10 @@ fn steps(rng: &mut Rng, style: Style, kind: &Kind) -> Vec<Step> {
 }
 
 fn mishaps(rng: &mut Rng) -> Vec<(Cue, Mishap)> {
-    let cue = |rng: &mut Rng| match rng.u32(..4) {
-        0 => Cue::Pause(rng.u32(1..3)),
-        1 => Cue::After(rng.u64(2..8)),
+    let cue = |rng: &mut Rng| match rng.u32(..8) {
+        0..2 => Cue::Pause(rng.u32(1..3)),
+        2..4 => Cue::After(rng.u64(2..8)),
+        4 => Cue::Ending(rng.u64(..12)),
         _ => Cue::After(rng.u64(2..45)),
     };
     let mishap = |rng: &mut Rng| match rng.u32(..22) {

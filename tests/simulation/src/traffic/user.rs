@@ -23,6 +23,11 @@ impl Run {
         for (cue, mishap) in mishaps {
             match *cue {
                 Cue::After(seconds) => self.pass(Duration::from_secs(seconds)).await,
+                Cue::Ending(seconds) => {
+                    let ends = |run: &Self| reason(&run.rollout(), "Progressing") == "Finalising";
+                    self.until("the steps end", |run| ends(run) || run.is_at_rest()).await;
+                    self.pass(Duration::from_secs(seconds)).await;
+                }
                 Cue::Pause(step) => {
                     let has_come = |run: &Self| run.paused_step() >= Some(step) || run.is_at_rest();
                     self.until("the step pauses", has_come).await;
@@ -36,9 +41,11 @@ impl Run {
         self.stable.clone_from(&self.image);
     }
 
-    /// After a look, approves a step that waits, and rolls back one that has too few stable Pods.
+    /// After a look, approves a step that waits, and rolls back one that is blocked for lack of Pods.
     pub(super) async fn attend(&mut self) {
-        let is_blocked = reason(&self.rollout(), "Blocked") == "TooFewStablePods";
+        let lacks = ["TooFewStablePods", "StableDown", "TooFewReplicas"];
+        let is_blocked =
+            lacks.contains(&reason(&self.rollout(), "Blocked")) || self.has_lost_its_surge();
         let step = self.paused_step().and_then(|it| self.script.steps.get(it as usize - 1));
         let waits = is_blocked || step.is_some_and(|it| it.seconds.is_none());
         self.waits_since = self.waits_since.or(Some(Instant::now())).filter(|_| waits);
@@ -49,6 +56,14 @@ impl Run {
             true => self.roll(self.stable.clone()).await,
             false => self.patch_step(json!({"currentStepState": "StepReady"})).await,
         }
+    }
+
+    /// A blue-green CloneSet's controller does not replace lost Pods.
+    fn has_lost_its_surge(&self) -> bool {
+        self.script.style == Style::BlueGreen
+            && self.script.kind.is_kruise()
+            && !reason(&self.rollout(), "Stuck").is_empty()
+            && self.pods().iter().all(|pod| image(&pod["spec"]) != self.image)
     }
 
     fn paused_step(&self) -> Option<u32> {
