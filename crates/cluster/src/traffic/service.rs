@@ -79,11 +79,12 @@ pub(super) fn pinned(service: &Value, label: &str, revision: Option<&str>) -> Va
     pinned
 }
 
-/// `new` with the pin of `old`, if the update drops the pin but not its label.
+/// `new` with the pin of `old`, if the update drops the pin but not its label. Another selector may be for Pods
+/// that the pin would all shut out.
 pub fn with_pin_kept(old: &Value, new: &Value) -> Option<Value> {
     let label = REVISION_LABELS.iter().find(|key| old["spec"]["selector"][key].is_string())?;
     let dropped = pin(new).is_none() && new["metadata"]["labels"][PINNED].is_string();
-    dropped.then(|| pinned(new, label, pin(old).as_deref()))
+    (dropped && selector(old) == selector(new)).then(|| pinned(new, label, pin(old).as_deref()))
 }
 
 /// What the canary Service selects apart from the revision. `patched` are the labels that only canary Pods have.

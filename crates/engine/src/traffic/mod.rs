@@ -162,7 +162,10 @@ pub struct Network {
 impl Network {
     /// Whether no Pod is counted for lack of the stable Service, or of the permission to read it.
     pub fn is_blind(&self) -> bool {
-        self.problem.is_some() && self.stable_pods.is_empty() && self.canary_pods.is_empty()
+        self.problem.is_some()
+            && self.stable_pods.is_empty()
+            && self.canary_pods.is_empty()
+            && self.other_pods == 0
     }
 }
 

@@ -296,3 +296,28 @@ fn a_leftover_pod_stays_abandoned_while_a_deployment_takes_over() {
     network(&mut world).stable_pods.extend([("left".to_owned(), 1), ("canary".to_owned(), 1)]);
     assert_eq!((share(&world).updated, share(&world).abandoned), (40, 20));
 }
+
+#[test]
+fn the_return_to_a_finished_revision_goes_on_where_it_cannot_be_routed() {
+    let mut refused = routed(rolling(1, StepState::StepUpgrade));
+    refused.status.history.finished = vec!["v1".to_owned(), "v2".to_owned()];
+    let mut down = refused.clone();
+    refuse(&mut refused);
+    ready(&mut down, 0, 1);
+    for (mut world, warning) in [(refused, Reason::CannotRoute), (down, Reason::TooFewStablePods)] {
+        assert_eq!(writes(&mut world), [""; 0]);
+        assert_eq!((position(&world).1, reason(&world, Blocked)), (StepState::StepPaused, None));
+        assert_eq!(reason(&world, ConditionKind::TrafficAtRisk), Some(warning));
+    }
+}
+
+#[test]
+fn a_service_that_is_turned_to_another_workload_is_not_left_empty() {
+    let mut world = shared(1, 5);
+    let network = network(&mut world);
+    let message = "it selects no Pod".to_owned();
+    network.problem = Some(TrafficProblem { reason: Reason::CannotRoute, message });
+    (network.stable_pods, network.canary_pods, network.other_pods) = ([].into(), [].into(), 2);
+    assert_eq!(writes(&mut world), ["0: - hash-v2 0%"]);
+    assert_eq!(share(&world).other_workloads, 100);
+}

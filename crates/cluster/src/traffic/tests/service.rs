@@ -109,3 +109,17 @@ fn what_is_missing_or_unfit_is_named_and_the_rest_is_done() {
     assert_eq!(site.step(1), []);
     assert_eq!(site.restore(), [Part::HttpRoute, Part::CanaryService]);
 }
+
+#[test]
+fn the_pin_is_kept_only_while_the_selector_stays() {
+    let mut site = Site::with_route(&json!([]), &json!([{"traffic": "20%"}]));
+    site.route(&routing(None));
+    let pinned = &site.objects[&Part::Service];
+    let applied = |app: &str| {
+        let mut new = pinned.clone();
+        new["spec"]["selector"] = json!({"app": app});
+        crate::traffic::with_pin_kept(pinned, &new)
+    };
+    assert_eq!(applied("web").as_ref(), Some(pinned));
+    assert_eq!(applied("maintenance"), None);
+}

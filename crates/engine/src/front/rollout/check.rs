@@ -37,7 +37,7 @@ pub(super) fn read(cx: &mut Reconcile<'_>) {
 }
 
 /// Whether the template is one that ran before.
-fn goes_back(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> bool {
+pub(super) fn goes_back(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> bool {
     let stable = cx.status.canary.iter().map(|canary| &canary.stable_revision);
     workload.in_rollback || stable.chain(&cx.status.history.finished).any(|it| workload.is_at(it))
 }

@@ -31,7 +31,7 @@ pub(in super::super) fn read(cx: &mut Reconcile<'_>) {
     }
     step::spare_empty_side(cx);
     let pods = endpoints::stable(cx);
-    if routing(cx).pin.is_some() && pods.stable == 0 && pods.others > 0 {
+    if routing(cx).pin.is_some() && pods.stable == 0 && pods.others + network.other_pods > 0 {
         let text = format!(
             "no Pod of the stable revision is ready, so the other Pods get all requests of Service {}",
             service(cx)
@@ -102,6 +102,7 @@ pub(in super::super) fn problem(cx: &Reconcile<'_>) -> Option<(Reason, String)> 
     let only_restores = rollout.disabled
         || rollout.deleted
         || matches!(cx.stage(), Some(Reason::Cancelling | Reason::Finalising))
+        || plan::waived(cx).is_some()
         || plan::current(cx).is_some_and(|(_, index)| plan::is_past_routing(cx, index));
     let problem = match only_restores {
         true => {

@@ -2,11 +2,12 @@
 
 use super::super::status::Phase;
 use super::super::world::WorkloadSummary;
-use super::super::{Reconcile, blue_green, change};
+use super::super::{Reconcile, blue_green, change, check};
+use super::{endpoints, routing};
 use crate::front::Style;
 use crate::quantity::step_size;
 use crate::reason::Reason;
-use crate::traffic::Split;
+use crate::traffic::{Split, TrafficProblem, can_pin};
 
 /// The workload and the step, while a release goes through its steps or stands still in one.
 pub(super) fn current<'a>(cx: &Reconcile<'a>) -> Option<(&'a WorkloadSummary, u32)> {
@@ -21,8 +22,36 @@ pub(super) fn current<'a>(cx: &Reconcile<'a>) -> Option<(&'a WorkloadSummary, u3
 
 /// The step's split; `None` if it is not routed.
 pub(super) fn planned(cx: &Reconcile<'_>, index: u32) -> Option<Split> {
+    asked(cx, index).filter(|_| waived(cx).is_none())
+}
+
+fn asked(cx: &Reconcile<'_>, index: u32) -> Option<Split> {
     let steps = &cx.world.rollout.traffic.as_ref()?.steps;
     *steps.get(usize::try_from(index.checked_sub(1)?).ok()?)?
+}
+
+/// Why a release goes through its steps without routing. One that returns to a finished revision does so rather
+/// than be blocked, because it is the rollback of a release that has ended.
+pub(super) fn waived(cx: &Reconcile<'_>) -> Option<TrafficProblem> {
+    let (workload, index) = current(cx).filter(|(it, _)| check::goes_back(cx, it))?;
+    let network = cx.world.network.as_ref().filter(|_| !is_past_routing(cx, index))?;
+    // A refused write stops being a problem once it is given up, so only what precedes all writes counts.
+    let problem = network
+        .problem
+        .as_ref()
+        .filter(|it| it.reason == Reason::CannotRoute && cx.status.traffic.is_none());
+    let (pods, kept) = (endpoints::stable(cx), kept_pods(cx, workload, index));
+    let is_outnumbered =
+        pods.others > 0 && pods.stable < kept && !can_pin(pods.stable, workload.replicas);
+    let (reason, why) = match network.refusal.as_ref().or(problem) {
+        Some(problem) => (problem.reason, problem.message.as_str()),
+        None if is_outnumbered && routing(cx).pin.is_none() => {
+            (Reason::TooFewStablePods, "too few of the Pods that it replaces are ready")
+        }
+        None => return None,
+    };
+    let message = format!("the return to an earlier revision goes on without routing: {why}");
+    Some(TrafficProblem { reason, message })
 }
 
 /// The step's split, unless it has no new Pods or no old ones to split between.
@@ -33,9 +62,7 @@ pub(super) fn wanted(cx: &Reconcile<'_>, workload: &WorkloadSummary, index: u32)
 
 /// Whether the plan's routed steps are all behind this one.
 pub(super) fn is_past_routing(cx: &Reconcile<'_>, index: u32) -> bool {
-    (1..=cx.step_count())
-        .rfind(|step| planned(cx, *step).is_some())
-        .is_some_and(|last| last < index)
+    (1..=cx.step_count()).rfind(|step| asked(cx, *step).is_some()).is_some_and(|last| last < index)
 }
 
 /// How many updated Pods there are at the end of the step.

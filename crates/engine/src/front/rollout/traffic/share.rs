@@ -93,7 +93,11 @@ pub(in super::super) fn report(cx: &mut Reconcile<'_>) {
     };
     cx.status.share = effective(cx).filter(|_| releases);
     divergence::report(cx);
-    warn(cx, network.filter(|_| !rollout.disabled).map_or(&[], |it| &it.warnings));
+    let mut warnings =
+        network.filter(|_| !rollout.disabled).map(|it| it.warnings.clone()).unwrap_or_default();
+    // While look-ups load, the network repeats the warnings of the status.
+    warnings.extend(plan::waived(cx).filter(|it| !warnings.contains(it)));
+    warn(cx, &warnings);
 }
 
 fn warn(cx: &mut Reconcile<'_>, warnings: &[TrafficProblem]) {
