@@ -38,6 +38,8 @@ pub(crate) struct Backoff {
     patience: Patience,
     /// The key of the urgent action that is failing, and its own pauses.
     urgent: (Option<String>, cluster::backoff::Backoff),
+    /// The longest of those pauses, unless the API server refuses the action.
+    longest_retry: Duration,
 }
 
 /// How a reverted write is repeated.
@@ -67,6 +69,7 @@ impl Backoff {
         let patience = Patience { window, free: 1, longest_pause };
         Self {
             urgent: (None, pauses.clone()),
+            longest_retry: Duration::MAX,
             action_pauses: pauses.clone(),
             pauses,
             failed: None,
@@ -79,7 +82,11 @@ impl Backoff {
     /// the repair, so only a client that reverts them without a break is slowed.
     pub(crate) fn for_routes(seed: u64) -> Self {
         let [window, longest_pause] = [3, 2].map(SignedDuration::from_secs);
-        Self { patience: Patience { window, free: 10, longest_pause }, ..Self::new(seed) }
+        Self {
+            patience: Patience { window, free: 10, longest_pause },
+            longest_retry: Duration::from_secs(1),
+            ..Self::new(seed)
+        }
     }
 
     /// Until when `attempt` has to wait; `None` if it may go ahead.
@@ -127,7 +134,12 @@ impl Backoff {
             if key.replace(attempt.key.clone()).as_ref() != Some(&attempt.key) {
                 pauses.reset();
             }
-            after(now, pauses.pause().max(retry_after(error)))
+            let longest = if matches!(error, Error::Refused { .. }) {
+                Duration::MAX
+            } else {
+                self.longest_retry
+            };
+            after(now, pauses.pause().min(longest).max(retry_after(error)))
         } else if error.is_conflict() {
             self.write_failed(error, now)
         } else {
