@@ -4,7 +4,7 @@
 
 use std::ops::Range;
 
-use simulation::traffic::Cue::{After, Pause};
+use simulation::traffic::Cue::{After, Ending, Pause};
 use simulation::traffic::Mishap::{
     Apply, Forge, GiveShare, JumpBack, LoseNewPods, LoseOldPods, MuteOperator, RollBack,
     SickVersion, StaleStatus, ThirdVersion,
@@ -81,6 +81,27 @@ fn seeds_6_to_29() {
 #[ignore = "slow"]
 fn seeds_30_to_41_without_faults() {
     check(30..42, 0.0);
+}
+
+/// In the first, a blue-green rollback meets the hand-back. In the second, a route's write keeps failing.
+#[test]
+#[ignore = "slow"]
+fn seeds_with_rare_races() {
+    for seed in [278, 283] {
+        check(seed..seed + 1, RATE);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_stable_template_is_a_rollback_while_its_pods_still_run() {
+    let plan = [(20, Header), (50, Share(50)), (100, Share(100))];
+    for seconds in [1, 5, 11] {
+        shows(
+            &script(Canary, plan, &[(Ending(seconds), RollBack)]),
+            "app:v1 to app:v1, Cancelling",
+        );
+    }
 }
 
 #[test]

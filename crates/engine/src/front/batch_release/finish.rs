@@ -69,6 +69,9 @@ pub(super) fn finish(
         let action = mover.freeze().map(|(_, action)| action);
         return Progress { action, ..Progress::new(hold.into()) };
     }
+    if world.canary_serves && other {
+        return Progress::new(world.explain(ReleaseCause::Routed));
+    }
     if let Some(progress) = blue_green::lower_old_sets(world, body) {
         return progress;
     }

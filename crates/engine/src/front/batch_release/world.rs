@@ -59,7 +59,7 @@ pub struct World {
     pub awaited: bool,
     /// The Rollout has a canary Service, through which the updated Pods may get requests.
     pub routed: bool,
-    /// Whether its Rollout, past the last step, has yet to take the requests off the canary Deployment.
+    /// Whether its Rollout, past the last step, has yet to take the requests off the canary Service.
     pub canary_serves: bool,
     /// The initial size of the unfinished release that this one superseded. It also inherits that one's
     /// stable revision.

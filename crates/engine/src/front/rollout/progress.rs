@@ -8,6 +8,7 @@ use super::{
     Action, Flow, Reconcile, ReleasePhase, change, check, health, lost_nodes, release, restore,
     step, stranded, surge, traffic,
 };
+use crate::front::Style;
 use crate::reason::Reason;
 
 /// Where the release goes from here.
@@ -110,8 +111,20 @@ fn complete(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
         // Another change arrived before the hand-back, which would now release that change too.
         return cx.go_on(Stage::Rolling);
     }
+    if is_rolled_back_late(cx, workload) {
+        return traffic::withdraw(cx).unwrap_or_else(|| change::rolled_back(cx, workload));
+    }
     release::read_hash(cx, workload);
     end(cx, workload, FinaliseCause::Succeeded)
+}
+
+/// Whether the stable template is back while its Pods still run. Where the steps leave all old Pods in place,
+/// they only go after the hand-back. As a new release, this would give the rejected revision the requests.
+fn is_rolled_back_late(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> bool {
+    let stable = cx.status.canary.as_ref().map(|it| &it.stable_revision);
+    cx.world.rollout.style != Style::Partition
+        && change::changed(cx, workload)
+        && stable.is_some_and(|it| workload.is_at(it) && cx.world.evidence.has_pods(it))
 }
 
 fn cancel(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {

@@ -115,6 +115,7 @@ fn can_switch(cx: &Reconcile<'_>) -> bool {
     let Routing { canary: Some(pods), split: Some(split), .. } = routing(cx) else { return false };
     let ready = endpoints::canary(cx, &pods);
     match cx.world.rollout.style {
+        _ if cx.workload().is_some_and(|it| change::changed(cx, it)) => false,
         Style::BlueGreen => ready > 0 && endpoints::can_carry_all(cx, ready),
         // Its users have left the old version, and must not meet it again.
         Style::Canary => ready > 0 && split.percent() == 100 && is_replacing_old_pods(cx),
@@ -124,9 +125,7 @@ fn can_switch(cx: &Reconcile<'_>) -> bool {
 
 /// If a Deployment makes no headway, its canary may be in the way and has to go.
 fn is_replacing_old_pods(cx: &Reconcile<'_>) -> bool {
-    let rolls = cx
-        .workload()
-        .is_some_and(|it| !change::changed(cx, it) && it.updated_pods.create_failure.is_none());
+    let rolls = cx.workload().is_some_and(|it| it.updated_pods.create_failure.is_none());
     rolls && !cx.is_stuck() && endpoints::stable(cx).stable > 0
 }
 
