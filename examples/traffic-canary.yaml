@@ -65,7 +65,6 @@ spec:
       - service: search
         ingress:
           name: search
-          classType: nginx
       steps:
       - replicas: 20%
         traffic: 10%

@@ -15,7 +15,8 @@ impl Router<'_> {
                 _ => "",
             };
             let message = format!(
-                "{} {name} does not exist; create it, or correct trafficRoutings{limits}",
+                "{} {name} does not exist; create it, or abort any release and correct \
+                 trafficRoutings{limits}",
                 part.kind()
             );
             return Some(TrafficProblem { reason: Reason::TrafficTargetNotFound, message });

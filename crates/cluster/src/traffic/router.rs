@@ -83,11 +83,16 @@ impl Router<'_> {
         service::revision_label(kind.unwrap_or(Kind::Deployment))
     }
 
-    /// What the stable and the canary Service select, apart from the revision.
-    pub(crate) fn selectors(&self) -> Option<(Selector, Selector)> {
-        let stable = self.get(Part::Service).filter(|it| !service::selector(it).is_empty())?;
-        let patched = canary_labels(self.rollout);
-        Some((service::selector(stable), service::canary_selector(stable, &patched)))
+    /// What the stable Service selects, apart from the revision.
+    pub(crate) fn selector(&self) -> Option<Selector> {
+        self.get(Part::Service).map(service::selector).filter(|it| !it.is_empty())
+    }
+
+    /// The same for the canary Service, which goes on serving if the stable one is deleted.
+    pub(crate) fn canary_selector(&self) -> Option<Selector> {
+        let source = self.get(Part::Service).or_else(|| self.live(Part::CanaryService))?;
+        Some(service::canary_selector(source, &canary_labels(self.rollout)))
+            .filter(|it| !it.is_empty())
     }
 
     pub(super) fn get(&self, part: Part) -> Option<&Value> {

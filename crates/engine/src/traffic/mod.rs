@@ -157,16 +157,8 @@ pub struct Network {
     pub canary_pods: BTreeMap<String, u32>,
     /// The ready Pods of other workloads that the stable Service selects without a pin.
     pub other_pods: u32,
-}
-
-impl Network {
-    /// Whether no Pod is counted for lack of the stable Service, or of the permission to read it.
-    pub fn is_blind(&self) -> bool {
-        self.problem.is_some()
-            && self.stable_pods.is_empty()
-            && self.canary_pods.is_empty()
-            && self.other_pods == 0
-    }
+    /// No Pod is counted, because the Service cannot be read, has no selector, or is in another's release.
+    pub blind: bool,
 }
 
 /// Something about the Services or routes for a user to fix.

@@ -321,3 +321,40 @@ fn a_service_that_is_turned_to_another_workload_is_not_left_empty() {
     assert_eq!(writes(&mut world), ["0: - hash-v2 0%"]);
     assert_eq!(share(&world).other_workloads, 100);
 }
+
+#[test]
+fn a_service_without_pods_is_reported_as_failing_and_stops_the_timer() {
+    let mut world = shared(2, 50);
+    world.rollout.steps.as_mut().expect("valid")[1].pause = Pause::Seconds(15);
+    let message = "it selects no Pod".to_owned();
+    network(&mut world).problem = Some(TrafficProblem { reason: Reason::CannotRoute, message });
+    (network(&mut world).stable_pods, network(&mut world).canary_pods) = Default::default();
+    assert_eq!(share(&world).failing, 100);
+    for blind in [false, true] {
+        network(&mut world).blind = blind;
+        writes(&mut world);
+        assert_eq!(position(&world), (2, StepState::StepPaused));
+    }
+}
+
+#[test]
+fn a_jump_back_lowers_the_share_of_a_paused_release() {
+    let mut world = shared(2, 50);
+    world.rollout.paused = true;
+    canary(&mut world, |it| it.next_step = 1);
+    assert_eq!(writes(&mut world)[0], "0: v1 hash-v2 5%");
+}
+
+#[test]
+fn after_a_rollback_a_refusal_is_a_warning() {
+    let mut world = routed(healthy());
+    refuse(&mut world);
+    reconcile(&mut world, 0);
+    assert_eq!(reason(&world, Blocked), Some(Reason::CannotRoute));
+    let mut result = condition(Reason::None, "");
+    (result.kind, result.holds) = (ConditionKind::Succeeded, false);
+    world.status.conditions.push(result);
+    reconcile(&mut world, 1);
+    assert_eq!(reason(&world, Blocked), None);
+    assert_eq!(reason(&world, ConditionKind::TrafficAtRisk), Some(Reason::CannotRoute));
+}

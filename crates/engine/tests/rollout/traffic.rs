@@ -264,7 +264,7 @@ fn a_missing_stable_service_does_not_take_the_share_from_the_canary() {
     let mut world = shared(1, 5);
     let missing =
         TrafficProblem { reason: Reason::TrafficTargetNotFound, message: "gone".to_owned() };
-    world.network = Some(Network { in_sync: true, problem: Some(missing), ..Network::default() });
+    (network(&mut world).problem, network(&mut world).stable_pods) = (Some(missing), [].into());
     assert_eq!(writes(&mut world), [""; 0]);
 }
 

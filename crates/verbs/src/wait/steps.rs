@@ -2,8 +2,7 @@
 
 use api::batches::Rollout;
 use api::progress::RolloutProgress;
-use engine::front::rollout::{BatchState, ConditionKind, StepState};
-use engine::reason::Reason;
+use engine::front::rollout::{BatchState, StepState};
 use serde_json::Value;
 
 use super::{Goal, WaitState};
@@ -70,7 +69,7 @@ pub fn check_goals(
         return state;
     }
     if goals.iter().any(|goal| reached(rollout, workload, all, *goal, unready)) {
-        return objection(&RolloutProgress::of(rollout), all, goals)
+        return objection(&RolloutProgress::of(rollout), all)
             .unwrap_or(WaitState::Reached(where_it_is));
     }
     match &all.state {
@@ -90,18 +89,9 @@ pub fn check_goals(
 }
 
 /// Why a wait does not succeed although the Pods are where a goal wants them.
-fn objection(status: &RolloutProgress, all: &StepsSummary, goals: &[Goal]) -> Option<WaitState> {
-    use Reason::{CannotRoute, TrafficForbidden, TrafficTargetNotFound};
+fn objection(status: &RolloutProgress, all: &StepsSummary) -> Option<WaitState> {
     if let Some(blocked) = &all.blocked {
-        let is_back = all.state == RolloutState::Healthy
-            && status.conditions.if_false(ConditionKind::Succeeded).is_some();
-        // After a rollback, these only stand in the way of the next release.
-        let is_of_routes = matches!(
-            blocked.known_reason(),
-            Some(CannotRoute | TrafficForbidden | TrafficTargetNotFound)
-        );
-        let is_excused = is_back && is_of_routes && goals.contains(&Goal::Done);
-        return (!is_excused).then(|| blocked.into());
+        return Some(blocked.into());
     }
     if !matches!(
         all.state,

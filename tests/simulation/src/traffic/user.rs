@@ -11,7 +11,7 @@ use super::scene::reason;
 use super::script::{Cue, Mishap, Style, Traffic};
 use crate::batches::snapshot::image;
 use crate::order::ROLLOUTS;
-use crate::pods::{NAME, NAMESPACE, number};
+use crate::pods::{NAME, NAMESPACE, count, number};
 
 /// How long the user looks at a step before acting.
 const LOOK: Duration = Duration::from_secs(8);
@@ -58,12 +58,13 @@ impl Run {
         }
     }
 
-    /// A blue-green CloneSet's controller does not replace lost Pods.
+    /// A blue-green CloneSet's controller does not replace lost Pods, nor finish a surge that a third version has cut short.
     fn has_lost_its_surge(&self) -> bool {
         self.script.style == Style::BlueGreen
             && self.script.kind.is_kruise()
             && !reason(&self.rollout(), "Stuck").is_empty()
-            && self.pods().iter().all(|pod| image(&pod["spec"]) != self.image)
+            && count(self.pods().iter().filter(|pod| image(&pod["spec"]) == self.image))
+                < self.script.replicas
     }
 
     fn paused_step(&self) -> Option<u32> {

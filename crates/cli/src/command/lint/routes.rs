@@ -15,7 +15,7 @@ use super::budgets;
 use super::cross::{namespace, workload_of};
 use super::kind::workload_kind;
 
-/// Warns of what would block a release, and of what the operator would warn of.
+/// What the operator refuses is an error. What other files or the cluster may set right is a warning.
 pub(super) fn check(manifest: &Value, all: &[Value]) -> Vec<Finding> {
     let Ok(mut stored) = to_stored(manifest) else { return Vec::new() };
     stored["status"] = Value::Null;
@@ -28,10 +28,11 @@ pub(super) fn check(manifest: &Value, all: &[Value]) -> Vec<Finding> {
     let objects: Objects = Part::all(&spec.targets).filter_map(find).collect();
     let router = Router { rollout: &rollout, targets: &spec.targets, objects: &objects };
     let Review { misfit, refusals, warnings, .. } = review(&router, &spec.steps, &stored, all);
-    let blocks = problem(&router, &spec.steps, all).into_iter().chain(misfit).chain(refusals);
+    let blocks = problem(&router, &spec.steps, all).into_iter().chain(misfit);
     let path = format!("{}.trafficRoutings[0]", rollout.spec.strategy.path());
     let found = blocks.chain(warnings.into_iter().map(|it| it.message));
-    found.map(|words| Finding::warning(path.as_str(), words)).collect()
+    let errors = refusals.into_iter().map(|words| Finding::error(path.as_str(), words));
+    errors.chain(found.map(|words| Finding::warning(path.as_str(), words))).collect()
 }
 
 /// The first thing that is wrong with the Service and the routes themselves.

@@ -331,7 +331,11 @@ fn what_the_operator_looks_up_is_found_in_the_files() {
                 "{example}---\n{{apiVersion: {version}, metadata: {{name: {name}{more}}}, {rest}}}"
             )
         };
-        check(&with(""), &[words, "0 errors, 1 warning"]);
+        let is_refused = [class, scripts, policy].contains(&rest);
+        check(
+            &with(""),
+            &[words, if is_refused { "1 error, 0 warnings" } else { "0 errors, 1 warning" }],
+        );
         if rest != class {
             check(&with(", namespace: elsewhere"), &["0 errors, 0 warnings"]);
         }

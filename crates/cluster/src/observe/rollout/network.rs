@@ -28,7 +28,12 @@ pub(super) fn observe(
     let with = |access| Part::all(targets).find(|(part, _)| networks.access(*part) == access);
     if let Some((part, name)) = with(Access::Forbidden) {
         let problem = Some(forbidden(&format!("read {} {name}", part.kind())));
-        return Some(Network { in_sync: recorded.is_none(), problem, ..Network::default() });
+        return Some(Network {
+            in_sync: recorded.is_none(),
+            problem,
+            blind: true,
+            ..Network::default()
+        });
     }
     if with(Access::Loading).is_some() {
         return None;
@@ -46,6 +51,7 @@ pub(super) fn observe(
         return Some(Network {
             in_sync: true,
             problem: Some(cannot_route(message)),
+            blind: true,
             ..Network::default()
         });
     }
@@ -63,11 +69,10 @@ pub(super) fn observe(
         .or_else(|| router.problem(asked.map_or(&[], |it| &it.steps)))
         .or_else(|| misfit.map(cannot_route));
     let count = |selector| ready_pods(stores, seen, selector, router.label());
-    let selectors = router.selectors();
-    let (stable_pods, other_pods) =
-        selectors.as_ref().map(|(stable, _)| count(stable)).unwrap_or_default();
+    let (stable, canary) = (router.selector(), router.canary_selector());
+    let (stable_pods, other_pods) = stable.as_ref().map(count).unwrap_or_default();
     let stale = router.stale_status();
-    unverified |= stale.is_some();
+    unverified |= stale.is_some() || !router.is_served();
     warnings.extend(stale);
     let looking_up = Lookup::all(targets).any(|it| networks.lookup_access(it) == Access::Loading);
     if looking_up {
@@ -86,7 +91,8 @@ pub(super) fn observe(
         warnings,
         route_generation: router.route_generation(),
         stable_pods,
-        canary_pods: selectors.as_ref().map(|(_, canary)| count(canary).0).unwrap_or_default(),
+        canary_pods: canary.as_ref().map(|it| count(it).0).unwrap_or_default(),
+        blind: stable.is_none() && objects.contains_key(&Part::Service),
         other_pods,
     })
 }

@@ -54,7 +54,7 @@ fn other_pods<'a>(
     seen: &'a Resource<Rollout>,
     router: &Router<'_>,
 ) -> Vec<(String, &'a Labels)> {
-    let Some((selector, _)) = router.selectors() else { return Vec::new() };
+    let Some(selector) = router.selector() else { return Vec::new() };
     // The Pods of a deleted canary Deployment are nobody's.
     let is_other =
         |it: &WorkloadKey| Some(it) != seen.workload.as_ref() && stores.workload(it).is_some();
@@ -66,8 +66,7 @@ fn other_pods<'a>(
 
 /// Only real Pods show whether their controller labels them.
 fn unlabelled(router: &Router<'_>, workload: &Workload<'_>) -> Option<String> {
-    let (service, label, (selector, _)) =
-        (&router.targets.service, router.label(), router.selectors()?);
+    let (service, label, selector) = (&router.targets.service, router.label(), router.selector()?);
     let Workload { title, pods, .. } = workload;
     let fits =
         pods.is_empty() || pods.iter().any(|it| it.include(&selector) && it.get(label).is_some());

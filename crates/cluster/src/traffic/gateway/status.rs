@@ -36,6 +36,21 @@ impl Router<'_> {
         })
     }
 
+    /// False if a route is missing, or no Gateway has accepted the HTTPRoute.
+    pub fn is_served(&self) -> bool {
+        let accepts = |entry: &Value| {
+            items(&entry["conditions"])
+                .iter()
+                .any(|it| it["type"] == "Accepted" && it["status"] == "True")
+        };
+        Part::all(self.targets).all(|(part, _)| match part {
+            Part::HttpRoute => {
+                self.get(part).is_some_and(|route| newest_entries(route).any(accepts))
+            }
+            _ => part != Part::Ingress || self.get(part).is_some(),
+        })
+    }
+
     /// The warning for a parent that has only stale entries.
     pub fn stale_status(&self) -> Option<TrafficProblem> {
         let route = self.get(Part::HttpRoute)?;

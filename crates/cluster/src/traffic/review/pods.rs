@@ -14,14 +14,14 @@ pub(super) fn misfit(router: &Router<'_>, around: &Surroundings<'_>) -> Option<S
              during a release; route through a second Service"
         ));
     }
-    let (selector, _) = router.selectors()?;
+    let selector = router.selector()?;
     let fits = pods.is_empty() || pods.iter().any(|pod| pod.include(&selector));
     (!fits).then(|| format!("Service {service} selects no Pod of {title}; correct its selector"))
 }
 
 /// Warns of the first other workload that the pin would take out of the Service.
 pub(super) fn shared(router: &Router<'_>, around: &Surroundings<'_>) -> Option<String> {
-    let (own, (selector, _)) = (&around.workload.as_ref()?.title, router.selectors()?);
+    let (own, selector) = (&around.workload.as_ref()?.title, router.selector()?);
     let selected = around.other_pods.iter().filter(|(_, pod)| pod.include(&selector));
     let other = selected.map(|(title, _)| title).min()?;
     Some(format!(

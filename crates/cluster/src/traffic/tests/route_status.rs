@@ -8,6 +8,7 @@ fn verdict(entries: &[(&str, Option<&str>, i64)]) -> (bool, bool) {
     let rules = json!([rule("/", &[backend("web", 1)])]);
     let mut site = Site::with_route(&rules, &json!([{"traffic": "20%"}]));
     site.step(1);
+    assert!(!site.ask(|it| it.is_served()), "no Gateway has accepted it");
     site.rollout.status =
         serde_json::from_value(json!({"traffic": {"routeGeneration": 5}})).unwrap();
     let entries = entries.iter().map(|(name, listener, seen)| {
@@ -19,6 +20,7 @@ fn verdict(entries: &[(&str, Option<&str>, i64)]) -> (bool, bool) {
     route["spec"]["parentRefs"] =
         json!([{"name": "edge", "sectionName": "https"}, {"name": "inner"}]);
     route["status"] = json!({"parents": Vec::from_iter(entries)});
+    assert!(site.ask(|it| it.is_served()));
     site.ask(|it| (it.unconfirmed().is_some(), it.stale_status().is_some()))
 }
 

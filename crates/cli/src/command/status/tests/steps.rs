@@ -265,8 +265,14 @@ fn with(mut look: (Value, Value), condition: &str, reason: &str) -> (Value, Valu
 async fn a_blocked_rollout_reaches_no_goal() {
     let mut paused = at("StepUpgrade");
     paused.0["spec"]["strategy"]["paused"] = json!(true);
-    for look in [at("StepPaused"), at("StepTrafficRouting"), at("Completed"), paused, done("True")]
-    {
+    for look in [
+        at("StepPaused"),
+        at("StepTrafficRouting"),
+        at("Completed"),
+        paused,
+        done("True"),
+        done("False"),
+    ] {
         for reason in ["CannotRoute", "StableDown", "PodsNotReady", "ThirdVersionHeld"] {
             for goal in ["done", "paused", "step=1", "step=2", "percent=20"] {
                 let looks = [with(look.clone(), "Blocked", reason)];
@@ -275,14 +281,6 @@ async fn a_blocked_rollout_reaches_no_goal() {
             }
         }
     }
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_rollback_is_done_although_routing_is_still_refused() {
-    let back = |reason| [with(done("False"), "Blocked", reason)];
-    assert_eq!(waited(&[], &back("CannotRoute")).await.0, 0);
-    assert_eq!(waited(&["--for=paused"], &back("CannotRoute")).await.0, 3);
-    assert_eq!(waited(&[], &back("StableRevisionUnknown")).await.0, 3);
 }
 
 #[tokio::test(start_paused = true)]

@@ -24,7 +24,7 @@ pub(in super::super) fn read(cx: &mut Reconcile<'_>) {
     }
     let Routing { canary, split, .. } = routing(cx);
     let is_down = canary.is_none_or(|pods| endpoints::canary(cx, &pods) == 0);
-    if is_down && !network.is_blind() && split.is_some_and(|it| it != Split::CLOSED) {
+    if is_down && !network.blind && split.is_some_and(|it| it != Split::CLOSED) {
         let text = "the canary Service has no ready Pod, so it gets no more requests";
         cx.warn_once(Reason::CanaryDown, text);
         set(cx, |routing| routing.split = Some(Split::CLOSED));
@@ -111,9 +111,18 @@ pub(in super::super) fn problem(cx: &Reconcile<'_>) -> Option<(Reason, String)> 
         false if network.looking_up && network.problem.is_none() && network.refusal.is_none() => {
             return last_problem(cx);
         }
-        false => network.problem.as_ref().or(network.refusal.as_ref()),
+        false => {
+            network.problem.as_ref().or(network.refusal.as_ref().filter(|_| !is_rolled_back(cx)))
+        }
     }?;
     Some((problem.reason, problem.message.clone()))
+}
+
+/// Whether the last release was rolled back. A refusal is then only a warning, so that whoever waits for the
+/// rollback sees it succeed.
+pub(super) fn is_rolled_back(cx: &Reconcile<'_>) -> bool {
+    cx.status.phase == Some(Phase::Healthy)
+        && cx.status.condition(ConditionKind::Succeeded).is_some_and(|it| !it.holds)
 }
 
 /// After a restart, the last block stands until the objects are read.

@@ -15,7 +15,11 @@ pub(super) fn current<'a>(cx: &Reconcile<'a>) -> Option<(&'a WorkloadSummary, u3
     let rolls = cx.status.phase == Some(Phase::Progressing)
         && matches!(cx.stage(), Some(Reason::InRolling | Reason::Paused))
         && !(rollout.deleted || rollout.disabled);
-    let (workload, index) = (cx.workload()?, cx.status.canary.as_ref()?.current_step);
+    let (workload, canary) = (cx.workload()?, cx.status.canary.as_ref()?);
+    // A jump back takes requests away even while a pause or a third version keeps the release from following it.
+    let back =
+        u32::try_from(canary.next_step).ok().filter(|it| (1..canary.current_step).contains(it));
+    let index = back.unwrap_or(canary.current_step);
     let stands = !change::changed(cx, workload) || blue_green::block(cx).is_some();
     (rolls && stands && cx.step(index).is_some()).then_some((workload, index))
 }

@@ -3,7 +3,7 @@
 use super::super::status::{ConditionKind, Phase, StepState};
 use super::super::world::WorkloadSummary;
 use super::super::{Reconcile, change};
-use super::{divergence, endpoints, plan};
+use super::{divergence, endpoints, guard, plan};
 use crate::front::Style;
 use crate::label;
 use crate::reason::Reason;
@@ -11,7 +11,7 @@ use crate::traffic::{EffectiveShare, Side, Split, TrafficProblem};
 
 /// `None` where the objects cannot be seen.
 pub(super) fn effective(cx: &Reconcile<'_>) -> Option<EffectiveShare> {
-    let network = cx.world.network.as_ref().filter(|it| !it.is_blind())?;
+    let network = cx.world.network.as_ref().filter(|it| !it.blind)?;
     let (canary, stable) = (cx.status.canary.as_ref()?, endpoints::stable_revision(cx));
     let released = cx.workload().filter(|it| !change::changed(cx, it));
     let updated = released.map_or(&canary.pod_template_hash, |it| &it.pod_template_hash);
@@ -53,14 +53,14 @@ pub(super) fn falls_short(share: EffectiveShare, split: Split) -> bool {
         || (share.matches_of != split.rules_of && split.weight != Some(0))
 }
 
-/// Whether requests flow as the step says, as far as can be seen. A step without two sides waits for nothing.
+/// Whether the objects make requests flow as the step says. A step without two sides waits for nothing.
 pub(in super::super) fn is_in_effect(
     cx: &Reconcile<'_>,
     workload: &WorkloadSummary,
     index: u32,
 ) -> bool {
     let Some(split) = plan::wanted(cx, workload, index) else { return true };
-    cx.world.network.is_some()
+    cx.world.network.as_ref().is_some_and(|it| !it.blind)
         && comparable(cx, workload).is_none_or(|it| !exceeds(it, split) && !falls_short(it, split))
 }
 
@@ -95,8 +95,9 @@ pub(in super::super) fn report(cx: &mut Reconcile<'_>) {
     divergence::report(cx);
     let mut warnings =
         network.filter(|_| !rollout.disabled).map(|it| it.warnings.clone()).unwrap_or_default();
+    let refusal = network.and_then(|it| it.refusal.clone()).filter(|_| guard::is_rolled_back(cx));
     // While look-ups load, the network repeats the warnings of the status.
-    warnings.extend(plan::waived(cx).filter(|it| !warnings.contains(it)));
+    warnings.extend(plan::waived(cx).or(refusal).filter(|it| !warnings.contains(it)));
     warn(cx, &warnings);
 }
 
