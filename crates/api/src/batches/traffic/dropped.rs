@@ -30,7 +30,7 @@ pub fn dropped(
             IngressClass::Nginx => {
                 out.extend(matches.iter().enumerate().filter_map(|(index, it)| {
                     by_nginx(it.headers.first()?, &format!("{path}[{index}].headers[0]"))
-                }))
+                }));
             }
             IngressClass::Higress => out.extend(by_higress(step, &matches, &path)),
             IngressClass::AliyunAlb | IngressClass::Mse => {}

@@ -103,7 +103,7 @@ fn every_ending_gives_the_autoscaler_back_before_the_workload_loses_its_marks() 
                 let disabled = json!({"spec": {"disabled": true}});
                 match ending {
                     "approve" => {
-                        drop(user.apply(RolloutVerb::Approve { step: None }).await.unwrap())
+                        user.apply(RolloutVerb::Approve { step: None }).await.unwrap();
                     }
                     "abort" => drop(user.apply(RolloutVerb::Abort).await.unwrap()),
                     "disable" => drop(stage.patch(&rollouts("/web"), &disabled).await.unwrap()),
