@@ -21,6 +21,7 @@ pub mod history;
 pub mod locate;
 pub mod parse;
 pub mod progress;
+pub mod rejection;
 pub mod slack;
 pub mod structural;
 pub mod update_rules;

@@ -30,6 +30,7 @@ pub mod history;
 pub mod checkpoint;
 pub mod gate;
 pub mod rollback;
+pub mod rejection;
 pub mod traffic;
 pub mod front;
 pub mod mover;

@@ -37,6 +37,8 @@ names!(
         ProgressDeadlineExceeded,
         /// `onFailure: RollBack` has restored the stable revision.
         RolledBack,
+        /// A revision that was rolled back has been applied again, and is held.
+        RevisionRejected,
         /// Somebody deleted the StatefulSet.
         StatefulSetDeleted,
         /// The API server refuses the StatefulSet.
@@ -285,7 +287,7 @@ impl Reason {
             BudgetNeverAllows | AmbiguousBudget | OwnedByAnother | CannotHold | HoldLost
             | StableRevisionUnknown | ServiceUnmatched | MinReadyDegradedMissingAnnotations
             | MinReadyDegradedDriftDetected | WorkloadPaused | NodesForbidden | CannotChoosePods
-            | ThirdVersionHeld
+            | ThirdVersionHeld | RevisionRejected
             | InvalidAnnotation | CheckFailed | TrafficForbidden | CannotRoute | NodesLost => Effect::BlocksUntilFixed,
             LeakFound => Effect::PausesUntilAccepted,
             Creating | Applying | WaitingForController | Settling | Evicting | WaitingForPods
@@ -364,7 +366,7 @@ impl Reason {
             | WaitingForChecks | WaitingForTurn | TrafficForbidden | TrafficTargetNotFound | CannotRoute
             | StableDown | CanaryDown | TooFewStablePods | RoutingPending | RoutingUndone
             | AbandonedPodsServe | UnknownIngressController | LookupForbidden | SharedService
-            | SharedBudget | StaleRouteStatus
+            | SharedBudget | StaleRouteStatus | RevisionRejected
             | Self::None => return Option::None,
         })
     }

@@ -117,7 +117,12 @@ pub(crate) fn restore(
     to: &Revision,
     despite_pause: bool,
 ) -> PatchRequest {
-    let to = rollback::Target { revision: &to.name, template: &to.template, despite_pause };
+    let to = rollback::Target {
+        revision: &to.name,
+        template: &to.template,
+        despite_pause,
+        rejection: None,
+    };
     let body = rollback::statefulset_rollout(&found.raw, &set.raw, to);
     PatchRequest::of_rollout(found, PatchFormat::Json, body)
 }
@@ -181,13 +186,13 @@ pub fn is_release_paused(found: &FoundRollout) -> bool {
 
 /// Replaces the workload's template. `skip_steps` overrides the Rollout's `rollback-in-batch`.
 pub fn template(workload: &WorkloadFacts, template: &Value, skip_steps: bool) -> PatchRequest {
-    let body = rollback::workload(&workload.raw, template, skip_steps);
+    let body = rollback::workload(&workload.raw, template, skip_steps, None);
     PatchRequest::of_workload(workload, PatchFormat::Json, body)
 }
 
 /// Restores a template and hands the workload back, in one update that needs no operator.
 pub fn abort(workload: &WorkloadFacts, template: &Value) -> Result<PatchRequest, VerbError> {
-    let body = cluster::workload::hand_back::abort(workload.kind, &workload.raw, template)
+    let body = cluster::workload::hand_back::abort(workload.kind, &workload.raw, template, None)
         .map_err(|source| Failed::Undecodable { object: workload.title(), source })?;
     Ok(PatchRequest::of_workload(workload, PatchFormat::Merge, body))
 }

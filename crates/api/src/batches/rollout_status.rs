@@ -31,6 +31,10 @@ pub struct RolloutStatus {
     #[serde(skip_serializing_if = "HistoryStatus::is_empty")]
     pub history: HistoryStatus,
 
+    /// The revision that onFailure or an abort took back, until a new template or a retry.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rejected: Option<crate::rejection::RejectedStatus>,
+
     /// Set if the latest release superseded an unfinished one: the workload's replicas when that one began.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::small_integer")]

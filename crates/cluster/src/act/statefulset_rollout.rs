@@ -65,6 +65,7 @@ pub async fn roll_back(
             revision: revision["metadata"]["name"].as_str().unwrap_or_default(),
             template: &rollback::template(revision),
             despite_pause: false,
+            rejection: None,
         };
         rollback::statefulset_rollout(live, &set, to)
     };

@@ -56,7 +56,7 @@ impl Entry {
             && (self.applies() || same("apiVersion"))
     }
 
-    fn text(&self, field: &str) -> &str {
+    pub(super) fn text(&self, field: &str) -> &str {
         self.raw[field].as_str().unwrap_or_default()
     }
 }

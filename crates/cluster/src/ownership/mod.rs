@@ -12,6 +12,7 @@
 mod entry;
 mod field_set;
 mod request;
+mod writer;
 
 use serde_json::Value;
 
@@ -19,6 +20,7 @@ use self::entry::Entry;
 pub(crate) use self::entry::any_borrowed;
 use self::field_set::FieldSet;
 pub use self::request::{Borrowed, borrowed, give_back};
+pub use self::writer::is_syncer;
 
 /// The name of the commands in `managedFields`.
 pub const COMMAND_MANAGER: &str = "sluice-cli";

@@ -6,10 +6,12 @@
 mod last_applied;
 pub mod leftovers;
 mod parts;
+pub mod rejected;
 
 use api::batches::names::{POD_TEMPLATE_HASH, RESTORED_FIELDS, SKIP_STEPS};
 use api::bedrock::{ROLLBACK_ANNOTATION, RollbackMark};
 use engine::history::ReleaseHistory;
+use engine::rejection::Rejection;
 use engine::rollback::OnFailure;
 use serde_json::{Map, Value, json};
 
@@ -32,6 +34,8 @@ pub struct Target<'a> {
     pub template: &'a Value,
     /// Whether to go back although the rollout is paused.
     pub despite_pause: bool,
+    /// Why the current template is rejected, if it is.
+    pub rejection: Option<&'a Rejection>,
 }
 
 /// The JSON patch of the StatefulsetRollout `live`, whose StatefulSet is `set`. Both are whole objects.
@@ -46,6 +50,8 @@ pub fn statefulset_rollout(live: &Value, set: &Value, to: Target<'_>) -> Value {
         despite_pause: to.despite_pause,
     };
     annotations.insert(ROLLBACK_ANNOTATION.to_owned(), json!(mark.text()));
+    let current = live.pointer(ROLLOUT_TEMPLATE).unwrap_or(&Value::Null);
+    annotations.extend(rejected::entry(to.rejection, current, to.template));
     restoring(live, ROLLOUT_TEMPLATE, to.template, annotations)
 }
 
@@ -56,8 +62,14 @@ pub(crate) fn clear() -> Value {
 
 /// The JSON patch of a Rollout's workload `live`, which is the whole object. `skip_steps` overrides the
 /// Rollout's `rollback-in-batch`.
-pub fn workload(live: &Value, template: &Value, skip_steps: bool) -> Value {
+pub fn workload(
+    live: &Value,
+    template: &Value,
+    skip_steps: bool,
+    rejection: Option<&Rejection>,
+) -> Value {
     let mut annotations = records(live, WORKLOAD_TEMPLATE, &live["spec"]["template"], template);
+    annotations.extend(rejected::entry(rejection, &live["spec"]["template"], template));
     if skip_steps {
         annotations.insert(SKIP_STEPS.to_owned(), json!("true"));
     }

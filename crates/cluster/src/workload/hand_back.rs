@@ -2,13 +2,14 @@
 
 use api::batches::names::{ABORTED, CONTROL_INFO, IN_PROGRESSING, SKIP_STEPS};
 use engine::front::batch_release::{Control, Original, is_held, original};
+use engine::rejection::Rejection;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{ExtraMetadata, Ownership, Snapshot, annotated, annotation, difference, label, marked};
 use crate::cached::CachedWorkload;
 use crate::kind::Kind;
-use crate::rollback::{WORKLOAD_TEMPLATE, records};
+use crate::rollback::{WORKLOAD_TEMPLATE, records, rejected};
 
 /// The operator's patch. `freeze` removes only the marks, so the Pods stay held.
 pub(crate) fn patch(kind: Kind, object: &Value, restore: Option<Original>, freeze: bool) -> Value {
@@ -36,7 +37,12 @@ pub(crate) fn patch(kind: Kind, object: &Value, restore: Option<Original>, freez
 ///
 /// # Errors
 /// `object` cannot be read as a workload.
-pub fn abort(kind: Kind, object: &Value, template: &Value) -> Result<Value, serde_json::Error> {
+pub fn abort(
+    kind: Kind,
+    object: &Value,
+    template: &Value,
+    rejection: Option<&Rejection>,
+) -> Result<Value, serde_json::Error> {
     let seen = CachedWorkload::deserialize(object)?;
     // The strategy is saved on the workload itself, so nothing that it owns is needed.
     let (pods, sets, revisions) = Default::default();
@@ -58,7 +64,9 @@ pub fn abort(kind: Kind, object: &Value, template: &Value) -> Result<Value, serd
     patch["metadata"]["resourceVersion"] = version;
     let rejected = &object["spec"]["template"];
     patch["spec"]["template"] = difference(rejected, template);
-    for (name, value) in records(object, WORKLOAD_TEMPLATE, rejected, template) {
+    let mut annotations = records(object, WORKLOAD_TEMPLATE, rejected, template);
+    annotations.extend(rejected::entry(rejection, rejected, template));
+    for (name, value) in annotations {
         patch["metadata"]["annotations"][name] = value;
     }
     Ok(patch)

@@ -44,7 +44,7 @@ pub use min_ready::{lowered_min_ready, min_ready_pace, min_ready_surge, raised_s
 pub(crate) use min_ready::{own_availability, pause_patch, raised_min_ready, window_patch};
 pub(crate) use snapshot::Snapshot;
 pub(crate) use statefulset::rolled_out;
-pub use template::template_differs;
+pub use template::{template_differs, template_fingerprint};
 
 use std::collections::BTreeSet;
 

@@ -22,15 +22,21 @@ const MAPS: [&str; 8] = [
 
 /// Whether the template differs in anything but spelling and the label `pod-template-hash`.
 pub fn template_differs(old: &Value, new: &Value) -> bool {
-    let template = |object: &Value| {
-        let mut template = object["spec"]["template"].clone();
-        if let Some(Value::Object(labels)) = template.pointer_mut("/metadata/labels") {
-            labels.remove(POD_TEMPLATE_HASH);
-        }
-        normalise("template", &mut template);
-        template
-    };
-    template(old) != template(new)
+    normalised(&old["spec"]["template"]) != normalised(&new["spec"]["template"])
+}
+
+/// A hash that all spellings of a Pod template share.
+pub fn template_fingerprint(template: &Value) -> String {
+    api::canonical::fingerprint(&normalised(template))
+}
+
+fn normalised(template: &Value) -> Value {
+    let mut template = template.clone();
+    if let Some(Value::Object(labels)) = template.pointer_mut("/metadata/labels") {
+        labels.remove(POD_TEMPLATE_HASH);
+    }
+    normalise("template", &mut template);
+    template
 }
 
 /// Normalises the value of the field `name`.

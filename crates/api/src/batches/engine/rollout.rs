@@ -102,6 +102,7 @@ pub fn engine_rollout_status(status: &RolloutStatus) -> inner::Status {
         last_domain: status.last_domain.clone(),
         group: status.group.as_ref().map(Into::into),
         history: (&status.history).into(),
+        rejected: status.rejected.as_ref().map(Into::into),
         check: status.check.as_ref().map(CheckStatus::to_engine),
         traffic: status.traffic.as_ref().map(Into::into),
     }
@@ -171,6 +172,7 @@ pub fn rollout_status(
         last_domain: status.last_domain.clone(),
         group: status.group.as_ref().map(Into::into),
         history: (&status.history).into(),
+        rejected: status.rejected.as_ref().map(Into::into),
         check: status.check.as_ref().map(CheckStatus::from),
         conditions,
         phase: status.phase.map(|phase| phase.name().to_owned()).unwrap_or_default(),

@@ -122,7 +122,7 @@ impl Writer<'_> {
             observed.world.rollout.rollback_in_batch && workload.kind.facts().rolls_back_in_batches;
         let object = Object::workload(workload, path, uid, resource_version);
         let patch = |live: &Value, revision: &Value| {
-            rollback::workload(live, &rollback::template(revision), skip_steps)
+            rollback::workload(live, &rollback::template(revision), skip_steps, None)
         };
         self.work.restore(source, &object, patch).await
     }

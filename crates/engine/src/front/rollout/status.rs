@@ -11,6 +11,7 @@ use crate::group::GroupStatus;
 use crate::history::ReleaseHistory;
 use crate::names::names;
 use crate::reason::Reason;
+use crate::rejection::Rejection;
 use crate::traffic::{EffectiveShare, TrafficProblem, TrafficStatus};
 
 /// The state that a Rollout reports and keeps between reconciles.
@@ -28,6 +29,8 @@ pub struct Status {
     pub canary: Option<Canary>,
     /// `history`: the revisions that finished.
     pub history: ReleaseHistory,
+    /// `rejected`: the revision that was last taken back.
+    pub rejected: Option<Rejection>,
     /// `inheritedReplicas`: the initial size of the unfinished release that the current one superseded.
     pub inherited_replicas: Option<u32>,
     /// `domain`: the one that its BatchRelease is updating.
