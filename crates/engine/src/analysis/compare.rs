@@ -7,8 +7,9 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use super::grid::{self, Tick, WINDOW};
+use super::load::Expected;
 use super::samples::{Grade, Measured, PodSamples, Samples};
-use super::statistics::{is_most, mean, median, sorted};
+use super::statistics::{is_most, mean, median, ninth_decile, sorted};
 use super::{Tolerance, Worse};
 
 /// The history that a Pod needs for a usual value.
@@ -16,10 +17,42 @@ const SAMPLES_FOR_USUAL: usize = 10;
 /// A score leaves out this many of a Pod's worst samples, so that a spike fails nothing.
 const SPIKES: usize = 2;
 
+/// The least tolerance of a ratio that is mostly zero, where a percentage would allow nothing.
+const LEAST_FOR_RATIO: f64 = 0.005;
+
+/// How much worse the updated Pods may be, besides noise.
+#[derive(Clone, Copy)]
+pub(super) struct Margin {
+    pub(super) worse: Worse,
+    pub(super) tolerance: Tolerance,
+    pub(super) is_ratio: bool,
+    pub(super) expected: Expected,
+}
+
+impl Margin {
+    /// In the metric's unit, for Pods that are expected at `factor` times the `levels`.
+    pub(super) fn tolerance(self, levels: &[f64], factor: f64) -> f64 {
+        let levels = || levels.iter().copied();
+        match self.tolerance {
+            Tolerance::Amount(amount) => amount.get(),
+            Tolerance::Percent(percent) => {
+                let share =
+                    mean(levels()).unwrap_or_default().abs() * factor * percent.get() / 100.0;
+                let is_zero = self.is_ratio && percent.get() > 0.0 && median(levels()) == Some(0.0);
+                if is_zero { share.max(LEAST_FOR_RATIO) } else { share }
+            }
+        }
+    }
+
+    /// The excess of a Pod at `factor` times the `level`.
+    pub(super) fn shift(self, level: f64, factor: f64) -> f64 {
+        self.worse.sign() * level.abs() * (factor - 1.0)
+    }
+}
+
 /// What all looks of a comparison share.
 pub(super) struct Comparison {
-    worse: Worse,
-    tolerance: Tolerance,
+    pub(super) margin: Margin,
     /// Whether the samples were brought to like load.
     pub(super) is_evened: bool,
     /// The stable Pods' median at each time.
@@ -30,10 +63,10 @@ pub(super) struct Comparison {
 
 impl Comparison {
     /// Evens out `samples`, and reads their history.
-    pub(super) fn new(samples: &mut Samples<'_>, worse: Worse, tolerance: Tolerance) -> Self {
-        let is_evened = even_out(samples, tolerance);
+    pub(super) fn new(samples: &mut Samples<'_>, margin: Margin) -> Self {
+        let is_evened = even_out(samples, margin.tolerance);
         let levels = levels(&samples.stable);
-        let mut this = Self { worse, tolerance, is_evened, levels, past_distances: Vec::new() };
+        let mut this = Self { margin, is_evened, levels, past_distances: Vec::new() };
         for first in grid::history(samples.start).step_by(WINDOW as usize) {
             let third: Vec<Tick> = (first..first + WINDOW).collect();
             let scores: Vec<f64> =
@@ -58,30 +91,19 @@ impl Comparison {
             samples.stable.iter().filter_map(|pod| self.score(pod, &kept)).collect();
 
         let gap = mean(updated.iter().map(|(score, _)| *score))? - median(stable.iter().copied())?;
-        let level = mean(kept.iter().map(|tick| self.levels[tick]))?;
-        let noise = self.noise(updated.len(), &stable);
-        let tolerance = match self.tolerance {
-            Tolerance::Percent(percent) => level.abs() * percent.get() / 100.0,
-            Tolerance::Amount(amount) => amount.get(),
-        };
-        // Early looks need a much larger gap, which limits the cost of looking again and again.
-        let first_usable = samples.updated.iter().filter_map(|pod| pod.usable_from).min()?;
-        let usable = window.clone().filter(|tick| *tick >= first_usable).count();
-        let earliness = (WINDOW as usize - SPIKES) as f64 / (usable - SPIKES) as f64;
-        let allowance = (tolerance + 2.0 * noise) * earliness;
-
-        let latest = mean(excesses(*kept.last()?))?;
-        let grade = if gap > allowance && latest > allowance {
-            Grade::Bad
-        } else if gap <= tolerance + noise {
-            Grade::Good
-        } else {
-            Grade::Borderline
-        };
+        let levels: Vec<f64> = kept.iter().map(|tick| self.levels[tick]).collect();
+        let level = mean(levels.iter().copied())?;
+        let noise = self.noise(updated.len(), &stable)?;
+        let (margin, Expected { likely, possible, noise: noisier, .. }) =
+            (self.margin, self.margin.expected);
+        let room = margin.tolerance(&levels, possible) + 2.0 * noise * possible * noisier;
+        let allowance = margin.shift(level, possible) + room * earliness(samples, window)?;
+        let good = margin.shift(level, likely) + margin.tolerance(&levels, likely) + noise * likely;
+        let grade = Grade::of_gap(gap, mean(excesses(*kept.last()?))?, good, allowance);
         Some(Measured {
-            updated: level + self.worse.sign() * gap,
+            updated: level + margin.worse.sign() * gap,
             stable: Some(level),
-            limit: level + self.worse.sign() * allowance,
+            limit: level + margin.worse.sign() * allowance,
             grade,
             pods: (updated.len(), stable.len()),
             worst: updated.iter().max_by(|a, b| a.0.total_cmp(&b.0))?.1,
@@ -91,21 +113,32 @@ impl Comparison {
 
     /// How much worse than the level a Pod is. A sample without a level is missing.
     pub(super) fn excess(&self, pod: &PodSamples<'_>, tick: Tick) -> Option<f64> {
-        Some(self.worse.sign() * (pod.at(tick)? - self.levels.get(&tick)?))
+        Some(self.margin.worse.sign() * (pod.at(tick)? - self.levels.get(&tick)?))
     }
 
     fn score(&self, pod: &PodSamples<'_>, times: &[Tick]) -> Option<f64> {
-        let mut excesses = sorted(times.iter().filter_map(|tick| self.excess(pod, *tick)));
-        excesses.truncate(excesses.len().saturating_sub(SPIKES));
-        mean(excesses)
+        score(times.iter().filter_map(|tick| self.excess(pod, *tick)))
     }
 
-    /// The gap that chance explains. There is at least one `stable` score.
-    fn noise(&self, updated: usize, stable: &[f64]) -> f64 {
-        let all = sorted(distances(stable).chain(self.past_distances.iter().copied()));
-        let distance = all[(9 * all.len()).div_ceil(10) - 1];
-        distance * (1.0 / updated as f64 + 1.0 / stable.len() as f64).sqrt()
+    /// The gap that chance explains.
+    fn noise(&self, updated: usize, stable: &[f64]) -> Option<f64> {
+        let distance = ninth_decile(distances(stable).chain(self.past_distances.iter().copied()))?;
+        Some(distance * (1.0 / updated as f64 + 1.0 / stable.len() as f64).sqrt())
     }
+}
+
+/// The mean without the spikes.
+pub(super) fn score(excesses: impl Iterator<Item = f64>) -> Option<f64> {
+    let mut excesses = sorted(excesses);
+    excesses.truncate(excesses.len().saturating_sub(SPIKES));
+    mean(excesses)
+}
+
+/// Early looks need a gap this many times as large, which limits the cost of looking again and again.
+pub(super) fn earliness(samples: &Samples<'_>, window: &RangeInclusive<Tick>) -> Option<f64> {
+    let first_usable = samples.updated.iter().filter_map(|pod| pod.usable_from).min()?;
+    let usable = window.clone().filter(|tick| *tick >= first_usable).count();
+    Some((WINDOW as usize - SPIKES) as f64 / usable.checked_sub(SPIKES)? as f64)
 }
 
 fn distances(scores: &[f64]) -> impl Iterator<Item = f64> {

@@ -7,7 +7,7 @@ use super::grid::Tick;
 use super::samples::{Breaches, Grade, Measured, Samples};
 use super::statistics::{mean, median};
 
-const BREACHES_TO_FAIL: usize = 3;
+pub(super) const BREACHES_TO_FAIL: usize = 3;
 
 #[derive(Clone, Copy)]
 pub(super) struct Limit {

@@ -2,8 +2,10 @@
 
 use jiff::Timestamp;
 
+use super::doubt::Doubt;
 use super::samples::{Ambiguity, Breaches, Measured};
-use super::{Check, Number, Reason, Rule, Spec};
+use super::scope::{self, Skip};
+use super::{Check, Number, Reason, Rule, Spec, Step};
 
 /// Messages are stored in a status, so what others wrote is cut to this many characters.
 const LONGEST_QUOTE: usize = 300;
@@ -15,11 +17,21 @@ pub(super) struct Coverage {
     pub(super) covered: usize,
 }
 
+/// What the number for the stable version stands for.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Against {
+    StablePods,
+    LikeLoad,
+    /// An updated Pod gets this many times a stable Pod's requests.
+    UnequalLoad(f64),
+    History,
+}
+
 /// What there is to say of a check that was answered.
 pub(super) struct Remark<'a> {
     pub(super) reason: Reason,
     pub(super) measured: Option<&'a Measured<'a>>,
-    pub(super) is_evened: bool,
+    pub(super) against: Against,
     pub(super) coverage: Coverage,
     pub(super) has_series: bool,
     pub(super) has_level: bool,
@@ -41,6 +53,13 @@ impl Remark<'_> {
         match (self.reason, self.collected) {
             (Reason::Collecting, Some(at)) => message += &format!(" It can pass from {at}."),
             (Reason::Collecting, None) => message += " The step's Pods are not all ready yet.",
+            (Reason::UnequalLoad, _) => {
+                message += " The load may or may not explain that; give the step a share of traffic like its \
+                            share of Pods, or limit the check to other `steps`.";
+            }
+            (Reason::Borderline, _) if self.against == Against::History => {
+                message += " That is too much to pass, and without stable Pods too little to fail.";
+            }
             (Reason::Borderline, _) => message += " That is too close to pass or fail.",
             (Reason::StableAlsoBad, _) => {
                 message +=
@@ -64,8 +83,7 @@ impl Remark<'_> {
                 "reported a breach (412, 500 or 503) in {count} of {of} calls; the latest was {latest}"
             );
         }
-        let [updated, limit] = [measured.updated, measured.limit]
-            .map(|it| Number::reported(it).unwrap_or(Number::ZERO));
+        let [updated, limit] = [measured.updated, measured.limit].map(number);
         let digits = updated.digits_apart(limit);
         let mut text = format!("is {updated:.digits$}");
         if let Some(worst) = measured.worst {
@@ -74,8 +92,14 @@ impl Remark<'_> {
         if let Some(stable) = measured.stable.and_then(Number::reported) {
             text += &format!(" and {stable:.digits$} on {}", pods(measured.pods.1, "stable"));
         }
-        if self.is_evened {
-            text += " at like load";
+        match self.against {
+            Against::StablePods => {}
+            Against::LikeLoad => text += " at like load",
+            Against::UnequalLoad(ratio) => {
+                text +=
+                    &format!(", with {:.2} times the requests for each updated Pod", number(ratio));
+            }
+            Against::History => text += " before the release",
         }
         let bound = match check.rule() {
             Rule::Compare { .. } => "limit",
@@ -123,8 +147,8 @@ pub(super) fn unanswered(check: &Check, reason: Reason, why: &str) -> String {
     format!("{} {what}: {}.", check.name, quoted(why))
 }
 
-pub(super) fn ambiguous(spec: &Spec, why: &Ambiguity<'_>) -> String {
-    let label = &spec.pod_label;
+pub(super) fn ambiguous(spec: &Spec, check: &Check, why: &Ambiguity<'_>) -> String {
+    let label = check.query().map_or(spec.pod_label.as_str(), |query| spec.pod_label_of(query));
     match why {
         Ambiguity::NoPodLabel => format!(
             "a series lacks the label {label}; write `sum by ({label}) (…)`, or set podLabel"
@@ -138,12 +162,62 @@ pub(super) fn ambiguous(spec: &Spec, why: &Ambiguity<'_>) -> String {
     }
 }
 
-pub(super) fn no_stable_pods(check: &Check) -> String {
-    format!("{} is skipped: there is no stable Pod to compare with.", check.name)
+pub(super) fn skipped(check: &Check, step: &Step, why: Skip) -> String {
+    let cause = match why {
+        Skip::OtherStep => "its `steps` do not name this one",
+        Skip::NoStablePods => "there is no stable Pod to compare with",
+        Skip::IdleStablePods => "the stable Pods get no requests",
+        Skip::IdleUpdatedPods => "the updated Pods get no requests",
+        Skip::UnknownShare => {
+            "it depends on the load, and the updated Pods get only matched requests"
+        }
+        Skip::NoCanaryRoute => "this step has no canary route",
+        Skip::NotCalled => "its URL was not called",
+    };
+    let lacks_history = why.reason() == Reason::NoStablePods && scope::uses_history(check, step);
+    let more =
+        if lacks_history { ", and there are no samples from before the release" } else { "" };
+    format!("{} is skipped: {cause}{more}.", check.name)
 }
 
-pub(super) fn not_called(check: &Check) -> String {
-    format!("{} is skipped: its URL was not called.", check.name)
+pub(super) fn no_baseline(check: &Check) -> String {
+    format!(
+        "{} has nothing to compare with: no stable Pod gets requests, and there are no samples from before the \
+         release. A person has to judge this version.",
+        check.name
+    )
+}
+
+pub(super) fn infinite(check: &Check, count: usize) -> String {
+    format!(
+        "{} is infinite on the updated Pods in {count} of the last ten samples: its denominator is zero or gone.",
+        check.name
+    )
+}
+
+pub(super) fn doubt(check: &Check, doubt: &Doubt<'_>) -> String {
+    let why = match *doubt {
+        Doubt::Restarted { count, example } => format!(
+            "{} restarted or became unready (see {example}), and must first stay ready for the warm-up and a \
+             whole duration",
+            pods(count, "updated")
+        ),
+        Doubt::TooLittleLoad { updated, expected } => format!(
+            "its denominator is {} on the updated Pods, where {} is expected; see whether they serve requests",
+            number(updated),
+            number(expected)
+        ),
+        Doubt::LabelMissing => {
+            "only the updated Pods' series lack a label by which its query selects; if that \
+                                was renamed, make the query take both names"
+                .to_owned()
+        }
+    };
+    format!("{} cannot pass: {why}.", check.name)
+}
+
+fn number(value: f64) -> Number {
+    Number::reported(value).unwrap_or(Number::ZERO)
 }
 
 fn pods(count: usize, which: &str) -> String {

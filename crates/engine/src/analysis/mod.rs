@@ -4,11 +4,18 @@
 //! failure stays is up to the fronts. `docs/reference/rolloutcheck.md` defines the method, and its
 //! constants are part of the product.
 //!
-//! In reading order: what is asked (`spec`, `promql`, `variables`), what is known (`input`), values on the
-//! grid of looks (`grid`, `samples`), the two rules (`compare`, `limit`), and the verdict (`verdict`,
-//! `message`, `result`).
+//! In reading order: what is asked (`spec`, `promql`, `variables`), what is known (`input`), what a check can
+//! say of this step (`scope`, `load`), values on the grid of looks (`grid`, `samples`), the rules (`compare`,
+//! `baseline`, `limit`, `infinite`), what keeps good numbers from passing (`doubt`), and the verdict (`evidence`,
+//! `verdict`, `message`, `result`).
 
+mod baseline;
 mod compare;
+mod doubt;
+mod evidence;
+mod infinite;
+mod load;
+mod scope;
 mod grid;
 mod input;
 mod limit;
@@ -23,10 +30,13 @@ mod statistics;
 mod variables;
 mod verdict;
 
-pub use input::{Answer, Pod, Series, Step};
+pub use input::{
+    Answer, BASELINE_PODS, Baseline, Parts, Period, Pod, Routing, Series, Step, Traffic,
+};
 pub use number::Number;
 pub use replay::replay;
 pub use result::{CheckResult, Look, Reason, Verdict};
+pub use scope::needs_answer;
 pub use spec::{Check, OnNoData, Query, Rule, Source, Spec, Tolerance, Worse};
 pub use variables::{PODS, VARIABLES, Variables, variables_in};
-pub use verdict::{judge, needs_answer};
+pub use verdict::judge;

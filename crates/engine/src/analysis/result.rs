@@ -2,7 +2,8 @@
 
 use jiff::Timestamp;
 
-use super::Number;
+use super::scope::Skip;
+use super::{Check, Number, Rule, Step, message};
 use crate::names::names;
 
 names! {
@@ -48,6 +49,20 @@ names! {
         NoStablePods,
         /// A person waived the step's checks.
         Overridden,
+        /// Neither stable Pods nor their history are there to compare with.
+        NoBaseline,
+        /// Updated Pods have restarted or been unready within the window.
+        Restarted,
+        /// A ratio rests on a small part of the denominator that the stable version has.
+        TooLittleLoad,
+        /// Only the new version lacks a label by which the query selects.
+        LabelMissing,
+        /// The routing's weights may or may not explain the difference.
+        UnequalLoad,
+        /// The routing gives the check nothing to judge.
+        NoTraffic,
+        /// The check names other steps.
+        OtherStep,
     }
 }
 
@@ -59,12 +74,16 @@ impl Verdict {
 }
 
 /// All checks at one time.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Look {
     /// A multiple of the interval.
     pub at: Timestamp,
     /// In the spec's order.
     pub checks: Vec<CheckResult>,
+    /// The comparisons that were good for a whole window, against stable Pods at about the same load.
+    pub compared: Vec<String>,
+    /// Whether a comparison is skipped that was not made earlier in the release. The step is no pass then.
+    pub lacks_comparison: bool,
 }
 
 impl Look {
@@ -75,7 +94,11 @@ impl Look {
 
     /// The first check that has the step's verdict.
     pub fn worst(&self) -> Option<&CheckResult> {
-        self.checks.iter().min_by_key(|check| check.verdict)
+        let worst = self.checks.iter().min_by_key(|check| check.verdict)?;
+        let is_skipped =
+            |it: &&CheckResult| it.verdict == Verdict::Skipped && it.reason != Reason::OtherStep;
+        let is_no_pass = self.lacks_comparison && worst.verdict == Verdict::Passed;
+        self.checks.iter().find(is_skipped).filter(|_| is_no_pass).or(Some(worst))
     }
 }
 
@@ -103,5 +126,18 @@ impl CheckResult {
     pub fn without_numbers(name: &str, verdict: Verdict, reason: Reason, message: String) -> Self {
         let name = name.to_owned();
         Self { name, verdict, reason, updated: None, stable: None, limit: None, message }
+    }
+
+    /// The same with a query's `max` or `min`, which is known without any sample.
+    pub(super) fn of(check: &Check, verdict: Verdict, reason: Reason, message: String) -> Self {
+        let limit = check.query().and_then(|query| match query.rule {
+            Rule::Max(limit) | Rule::Min(limit) => Some(limit),
+            Rule::Compare { .. } => None,
+        });
+        Self { limit, ..Self::without_numbers(&check.name, verdict, reason, message) }
+    }
+
+    pub(super) fn skipped(check: &Check, step: &Step, why: Skip) -> Self {
+        Self::of(check, Verdict::Skipped, why.reason(), message::skipped(check, step, why))
     }
 }

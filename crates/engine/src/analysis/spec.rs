@@ -31,6 +31,8 @@ pub struct Check {
     pub source: Source,
     /// What too few samples mean.
     pub on_no_data: OnNoData,
+    /// The steps that it applies to, by index or percent; empty for all.
+    pub steps: Vec<u32>,
 }
 
 /// Where a check's samples come from.
@@ -43,7 +45,7 @@ pub enum Source {
 }
 
 /// A metric, and what it is held against.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Query {
     /// PromQL with variables.
     pub query: String,
@@ -51,6 +53,12 @@ pub struct Query {
     pub divided_by: Option<String>,
     /// What the updated Pods are held against.
     pub rule: Rule,
+    /// Instead of the spec's label for a Pod's name.
+    pub pod_label: Option<String>,
+    /// Instead of the spec's label for the namespace.
+    pub namespace_label: Option<String>,
+    /// Whether the value grows with a Pod's requests; `None` to read that from the query.
+    pub follows_load: Option<bool>,
 }
 
 /// What the updated Pods are held against.
@@ -100,6 +108,12 @@ impl Default for Spec {
     }
 }
 
+impl Default for Rule {
+    fn default() -> Self {
+        Self::Compare { worse: Worse::Higher, tolerance: Tolerance::default() }
+    }
+}
+
 impl Default for Tolerance {
     fn default() -> Self {
         Self::Percent(20.into())
@@ -123,6 +137,11 @@ impl Spec {
             check.query().into_iter().flat_map(|it| it.divided_by.iter().chain([&it.query]));
         let range = texts.map(|text| promql::longest_range(text)).max().unwrap_or_default();
         range.saturating_add(SignedDuration::from_secs(self.warm_up_seconds.into()))
+    }
+
+    /// The label that has a Pod's name in the series of `query`.
+    pub fn pod_label_of<'a>(&'a self, query: &'a Query) -> &'a str {
+        query.pod_label.as_ref().unwrap_or(&self.pod_label)
     }
 
     /// About how long a step is watched after its Pods are ready.
@@ -180,6 +199,11 @@ impl Check {
         }
     }
 
+    /// Whether it is one of that step's checks.
+    pub fn applies_to(&self, step: u32) -> bool {
+        self.steps.is_empty() || self.steps.contains(&step)
+    }
+
     /// Whether it needs stable Pods.
     pub fn is_comparison(&self) -> bool {
         matches!(self.rule(), Rule::Compare { .. })
@@ -197,11 +221,30 @@ impl Query {
         variables_in(&self.query).any(|name| name == PODS)
     }
 
+    /// For a ratio: the numerator over the series that lack a label by which it selects. They would read as zero.
+    pub fn unlabelled(&self) -> Option<String> {
+        promql::unlabelled(&self.query, self.divided_by.as_ref()?)
+    }
+
+    pub(super) fn is_ratio(&self) -> bool {
+        self.divided_by.is_some() || promql::divides_series(&self.query)
+    }
+
     /// What is sent, once its variables are replaced.
     pub fn text(&self) -> String {
         match &self.divided_by {
             Some(denominator) => promql::ratio(&self.query, denominator),
             None => self.query.clone(),
+        }
+    }
+}
+
+impl Rule {
+    pub(super) fn worse(self) -> Worse {
+        match self {
+            Self::Compare { worse, .. } => worse,
+            Self::Max(_) => Worse::Higher,
+            Self::Min(_) => Worse::Lower,
         }
     }
 }

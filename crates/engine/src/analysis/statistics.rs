@@ -26,3 +26,9 @@ pub(super) fn sorted(values: impl IntoIterator<Item = f64>) -> Vec<f64> {
 pub(super) fn is_most(part: usize, all: usize) -> bool {
     part * 5 >= all * 4
 }
+
+/// Of m values in rising order, number ⌈0.9 m⌉.
+pub(super) fn ninth_decile(values: impl IntoIterator<Item = f64>) -> Option<f64> {
+    let values = sorted(values);
+    Some(values[(9 * values.len()).div_ceil(10).checked_sub(1)?])
+}

@@ -2,8 +2,8 @@
 //! to settle, so minute 9 is the first look with a full window.
 
 use engine::analysis::{
-    Answer, Check, CheckResult, Look, Number, OnNoData, Pod, Query, Reason, Rule, Series, Source,
-    Spec, Step, Tolerance, Verdict, Worse, judge,
+    Answer, Baseline, Check, CheckResult, Look, Number, OnNoData, Parts, Pod, Query, Reason,
+    Routing, Rule, Series, Source, Spec, Step, Tolerance, Traffic, Verdict, Worse, judge,
 };
 use jiff::Timestamp;
 
@@ -31,8 +31,28 @@ pub(crate) fn number(value: f64) -> Number {
 }
 
 pub(crate) fn query(text: &str, rule: Rule) -> Check {
-    let source = Source::Query(Query { query: text.to_owned(), divided_by: None, rule });
-    Check { name: "cpu".to_owned(), source, on_no_data: OnNoData::Hold }
+    let source = Source::Query(Query { query: text.to_owned(), rule, ..Query::default() });
+    Check { name: "cpu".to_owned(), source, on_no_data: OnNoData::Hold, steps: Vec::new() }
+}
+
+pub(crate) fn url(text: &str) -> Check {
+    let source = Source::Url(text.to_owned());
+    Check { name: "smoke".to_owned(), source, on_no_data: OnNoData::Hold, steps: Vec::new() }
+}
+
+/// Errors divided by requests.
+pub(crate) fn errors(rule: Rule) -> Check {
+    let (query, all) = (r#"rate(a{$pods,code="500"})"#.to_owned(), "rate(a{$pods})".to_owned());
+    let source = Source::Query(Query { query, divided_by: Some(all), rule, ..Query::default() });
+    Check { name: "errors".to_owned(), source, on_no_data: OnNoData::Hold, steps: Vec::new() }
+}
+
+/// The series of the Pod with this index.
+pub(crate) fn series(index: usize, value: impl Fn(i64) -> f64) -> Series {
+    Series {
+        labels: [("pod".to_owned(), format!("db-{index}"))].into(),
+        points: (-40..=40).map(|at| (minute(at), value(at))).collect(),
+    }
 }
 
 /// These values from minute 0 on, and no history.
@@ -55,13 +75,15 @@ pub(crate) struct Case {
     pub(crate) spec: Spec,
     pub(crate) step: Step,
     pub(crate) series: Vec<Series>,
+    pub(crate) parts: Parts,
 }
 
 impl Case {
     pub(crate) fn of(check: Check) -> Self {
         Self {
             spec: Spec { checks: vec![check], warm_up_seconds: 0, ..Spec::default() },
-            step: Step { started_at: minute(0), reached_at: Some(minute(0)), pods: Vec::new() },
+            step: Step { started_at: minute(0), reached_at: Some(minute(0)), ..Step::default() },
+            parts: Parts::default(),
             series: Vec::new(),
         }
     }
@@ -98,18 +120,48 @@ impl Case {
         self
     }
 
+    /// The Pod that was added last was ready at minute 0, and is again since this one.
+    pub(crate) fn restarted(mut self, at: Option<i64>) -> Self {
+        self.step.pods.last_mut().expect("a Pod").first_ready = Some(minute(0));
+        self.ready(at.map(minute))
+    }
+
+    /// Adds a Pod that ran before the release, and is gone.
+    pub(crate) fn earlier(mut self, value: impl Fn(i64) -> f64) -> Self {
+        self.series.push(series(99, value));
+        self.step.baseline =
+            Some(Baseline { pods: vec!["db-99".to_owned()], compared: Vec::new() });
+        self
+    }
+
+    pub(crate) fn routed(mut self, routing: Routing) -> Self {
+        self.step.traffic = Some(Traffic { routing, since: Some(minute(0)) });
+        self
+    }
+
+    pub(crate) fn skipping(mut self) -> Self {
+        self.spec.checks[0].on_no_data = OnNoData::Skip;
+        self
+    }
+
+    /// All checks get the same answer.
+    pub(crate) fn look(&self, at: i64) -> Look {
+        judge(&self.spec, &self.step, &vec![self.answer(); self.spec.checks.len()], minute(at))
+    }
+
     fn pod(mut self, updated: bool, ready: Timestamp, value: impl Fn(i64) -> f64) -> Self {
         let name = format!("db-{}", self.step.pods.len());
-        self.series.push(Series {
-            labels: [("pod".to_owned(), name.clone())].into(),
-            points: (-40..=40).map(|at| (minute(at), value(at))).collect(),
-        });
-        self.step.pods.push(Pod { name, updated, ready_since: Some(ready) });
+        self.series.push(series(self.step.pods.len(), value));
+        self.step.pods.push(Pod { name, updated, ready_since: Some(ready), first_ready: None });
         self
     }
 
     pub(crate) fn answer(&self) -> Answer {
-        Answer::Series { series: self.series.clone(), warnings: Vec::new() }
+        Answer::Series {
+            series: self.series.clone(),
+            parts: self.parts.clone(),
+            warnings: Vec::new(),
+        }
     }
 
     pub(crate) fn answered(&self, answer: Answer, at: i64) -> CheckResult {

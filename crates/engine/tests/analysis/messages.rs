@@ -37,8 +37,12 @@ fn missing_data_is_told_by_its_cause() {
 fn what_prometheus_says_is_quoted_as_one_short_line() {
     let case = Case::max(1.0).updated(flat(1.0));
     let warnings = vec!["partial\n\u{1b}response".to_owned(), "slow.".to_owned()];
-    let message =
-        case.answered(Answer::Series { series: case.series.clone(), warnings }, 9).message;
+    let message = case
+        .answered(
+            Answer::Series { series: case.series.clone(), parts: case.parts.clone(), warnings },
+            9,
+        )
+        .message;
     assert!(message.ends_with(" Prometheus warns: partial response; slow."), "{message}");
     let message = case.answered(Answer::BadQuery("é".repeat(9000)), 9).message;
     assert!(message.starts_with("cpu has a bad query: éé") && message.len() < 700, "{message}");

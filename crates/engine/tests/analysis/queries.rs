@@ -13,17 +13,19 @@ fn ratio(query: &str, divided_by: Option<&str>) -> Query {
         query: query.to_owned(),
         divided_by: divided_by.map(str::to_owned),
         rule: Rule::Max(number(1.0)),
+        ..Query::default()
     }
 }
 
 fn range_seconds(query: &str, divided_by: Option<&str>) -> f64 {
     let source = Source::Query(ratio(query, divided_by));
-    let check = Check { name: "a".to_owned(), source, on_no_data: OnNoData::Hold };
+    let check =
+        Check { name: "a".to_owned(), source, on_no_data: OnNoData::Hold, steps: Vec::new() };
     Spec::default().settling(&check).as_secs_f64() - 60.0
 }
 
 fn pods<T: ToString>(names: impl IntoIterator<Item = T>) -> Vec<Pod> {
-    let pod = |name: T| Pod { name: name.to_string(), updated: false, ready_since: None };
+    let pod = |name: T| Pod { name: name.to_string(), ..Pod::default() };
     names.into_iter().map(pod).collect()
 }
 

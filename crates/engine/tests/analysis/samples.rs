@@ -1,6 +1,6 @@
 //! Which values count.
 
-use engine::analysis::{Answer, Check, OnNoData, Reason, Rule, Series, Source, Spec, Verdict};
+use engine::analysis::{Answer, Reason, Rule, Series, Spec, Verdict};
 
 use crate::fixture::*;
 
@@ -98,8 +98,7 @@ fn a_query_without_pods_is_one_updated_pod_that_is_usable_with_the_first_real_on
 
 #[test]
 fn a_url_is_judged_like_a_limit_and_reports_only_the_looks_own_call() {
-    let source = Source::Url("https://smoke.example".to_owned());
-    let case = Case::of(Check { name: "smoke".to_owned(), source, on_no_data: OnNoData::Hold });
+    let case = Case::of(url("https://smoke.example"));
     let case = case.updated(flat(GAP));
     for (calls, at, expect, reported) in [
         ("..........", 9, PASSED, "0 - 0"),
