@@ -4,11 +4,13 @@ use std::f64::consts::TAU;
 use std::ops::Range;
 
 use engine::analysis::{
-    Answer, Check, Number, OnNoData, Pod, Query, Rule, Series, Source, Spec, Step, Tolerance,
-    Verdict, Worse, replay,
+    Answer, Check, Number, OnNoData, Parts, Pod, Query, Rule, Series, Source, Spec, Step,
+    Tolerance, Verdict, Worse, replay,
 };
 use fastrand::Rng;
 use jiff::{SignedDuration, Timestamp};
+
+use crate::random::{between, normal, pick};
 
 /// What makes a fleet hard to judge, besides the noise and the restarts that all have.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -133,12 +135,22 @@ impl Fleet {
             let (name, ready) = (format!("pod-{index}"), time(replaced.unwrap_or(-1000)));
             let points = conditions.points(rng, replaced, index == updated);
             series.push(Series { labels: [("pod".to_owned(), name.clone())].into(), points });
-            pods.push(Pod { name, updated: replaced.is_some(), ready_since: Some(ready) });
+            pods.push(Pod {
+                name,
+                updated: replaced.is_some(),
+                ready_since: Some(ready),
+                first_ready: None,
+            });
         }
         Self {
             spec: Spec { checks: vec![check(of)], ..Spec::default() },
-            step: Step { started_at: time(0), reached_at: Some(time(reached)), pods },
-            answer: [Answer::Series { series, warnings: Vec::new() }],
+            step: Step {
+                started_at: time(0),
+                reached_at: Some(time(reached)),
+                pods,
+                ..Step::default()
+            },
+            answer: [Answer::Series { series, parts: Parts::default(), warnings: Vec::new() }],
             pause: SignedDuration::from_mins(pause),
             end_at: time(conditions.last_minute),
         }
@@ -212,23 +224,10 @@ fn check(of: Trait) -> Check {
     let rule =
         Rule::Compare { worse, tolerance: amount.map(Tolerance::Amount).unwrap_or_default() };
     let query = "sum by (pod) (rate(metric{$pods}[2m]))".to_owned();
-    let source = Source::Query(Query { query, divided_by: None, rule });
-    Check { name: "metric".to_owned(), source, on_no_data: OnNoData::Hold }
+    let source = Source::Query(Query { query, rule, ..Query::default() });
+    Check { name: "metric".to_owned(), source, on_no_data: OnNoData::Hold, steps: Vec::new() }
 }
 
-fn time(minute: i64) -> Timestamp {
+pub(crate) fn time(minute: i64) -> Timestamp {
     Timestamp::UNIX_EPOCH + SignedDuration::from_mins(30_000_000 + minute)
-}
-
-fn pick<const N: usize>(rng: &mut Rng, choices: [usize; N]) -> usize {
-    choices[rng.u32(..N as u32) as usize]
-}
-
-fn between(rng: &mut Rng, low: f64, high: f64) -> f64 {
-    low + (high - low) * rng.f64()
-}
-
-/// A standard normal variate, by Box and Muller.
-fn normal(rng: &mut Rng) -> f64 {
-    (-2.0 * (1.0 - rng.f64()).ln()).sqrt() * (TAU * rng.f64()).cos()
 }
