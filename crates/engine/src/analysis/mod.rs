@@ -16,6 +16,7 @@ mod evidence;
 mod infinite;
 mod load;
 mod scope;
+mod forecast;
 mod grid;
 mod input;
 mod limit;
@@ -30,6 +31,7 @@ mod statistics;
 mod variables;
 mod verdict;
 
+pub use forecast::{Exception, Forecast, StepShape, Treatment, forecast};
 pub use input::{
     Answer, BASELINE_PODS, Baseline, Parts, Period, Pod, Routing, Series, Step, Traffic,
 };
