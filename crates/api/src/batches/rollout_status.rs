@@ -35,6 +35,10 @@ pub struct RolloutStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rejected: Option<crate::rejection::RejectedStatus>,
 
+    /// The changeID that was last seen while a revision is rejected. Another one that a person writes retries it.
+    #[serde(rename = "rejectedChangeID", skip_serializing_if = "Option::is_none")]
+    pub rejected_change_id: Option<String>,
+
     /// Set if the latest release superseded an unfinished one: the workload's replicas when that one began.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::small_integer")]

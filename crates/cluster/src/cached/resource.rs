@@ -14,6 +14,7 @@ use tracing::warn;
 use super::meta::{LAST_APPLIED, Meta};
 use crate::key::Key;
 use crate::kind::Kind;
+use crate::ownership::syncer_owns;
 use crate::placement::ReadRules;
 use crate::subject::{Front, Subject, WorkloadKey};
 use crate::watch::{Source, Watched};
@@ -50,6 +51,8 @@ pub struct Resource<T> {
     pub workload: Option<WorkloadKey>,
     /// The update rules among its annotations.
     pub(crate) rules: ReadRules,
+    /// Whether Argo CD or Flux has written `spec.changeID`.
+    pub(crate) change_id_synced: bool,
 }
 
 impl<T: Served> Watched for Resource<T> {
@@ -68,6 +71,7 @@ impl<'de, T: Served> Deserialize<'de> for Resource<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let mut object = Value::deserialize(deserializer)?;
         let meta = Meta::deserialize(&object["metadata"]).map_err(serde::de::Error::custom)?;
+        let change_id_synced = syncer_owns(&object, &["f:spec", "f:changeID"]);
         if let Some(metadata) = object["metadata"].as_object_mut() {
             metadata.remove("managedFields");
             if let Some(annotations) =
@@ -89,7 +93,7 @@ warn!(kind, namespace, name, %error, "cannot read the whole object; leaving out 
         });
         let workload = read.as_ref().ok().and_then(|read| read.workload(&meta));
         let rules = UpdateRules::readable(&meta.annotations);
-        Ok(Self { meta, object: read.map(Arc::new), workload, rules })
+        Ok(Self { meta, object: read.map(Arc::new), workload, rules, change_id_synced })
     }
 }
 

@@ -20,7 +20,8 @@ use self::entry::Entry;
 pub(crate) use self::entry::any_borrowed;
 use self::field_set::FieldSet;
 pub use self::request::{Borrowed, borrowed, give_back};
-pub use self::writer::is_syncer;
+pub(crate) use self::writer::syncer_owns;
+pub use self::writer::{is_operator, is_syncer};
 
 /// The name of the commands in `managedFields`.
 pub const COMMAND_MANAGER: &str = "sluice-cli";
@@ -69,6 +70,34 @@ pub fn returned(before: &Value, after: &Value) -> Option<Value> {
     Some(entries.map(Entry::into_json).collect())
 }
 
+/// The `managedFields` of `new`, with the Pod template owned as in `old`; `None` if there are none.
+pub(crate) fn with_template_of(old: &Value, new: &Value) -> Option<Value> {
+    let take_template = |entry: &mut Entry| {
+        let mut taken = FieldSet::default();
+        for spec in WORKLOAD_SPECS {
+            taken.add(&entry.fields.take(&[spec, &["f:template"]].concat()));
+        }
+        taken
+    };
+    let mut entries = Entry::all_of(new);
+    for entry in &mut entries {
+        take_template(entry);
+    }
+    for mut owner in Entry::all_of(old) {
+        owner.fields = take_template(&mut owner);
+        join(&mut entries, owner);
+    }
+    entries.retain(|entry| !entry.fields.is_empty());
+    (!entries.is_empty()).then(|| entries.into_iter().map(Entry::into_json).collect())
+}
+
+fn join(entries: &mut Vec<Entry>, owner: Entry) {
+    match entries.iter_mut().find(|entry| entry.is_same(&owner)) {
+        Some(entry) => entry.fields.add(&owner.fields),
+        None => entries.push(owner),
+    }
+}
+
 /// Whether the object's manifest is applied server-side.
 pub(crate) fn is_applied(object: &Value) -> bool {
     let entries = Entry::all_of(object);
@@ -107,10 +136,7 @@ fn restore_owners(entries: &mut Vec<Entry>, earlier: Vec<Entry>) {
         for spec in WORKLOAD_SPECS {
             lender.fields.take(&[spec, &["f:template"]].concat());
         }
-        match entries.iter_mut().find(|entry| entry.is_same(&lender)) {
-            Some(entry) => entry.fields.add(&lender.fields),
-            None => entries.push(lender),
-        }
+        join(entries, lender);
     }
 }
 

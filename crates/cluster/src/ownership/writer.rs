@@ -4,21 +4,40 @@ use api::rejection::SYNCERS;
 use serde_json::Value;
 
 use super::entry::Entry;
+use crate::wire::FIELD_MANAGER;
 
 /// Whether Argo CD or Flux sends the update in this admission request.
 pub fn is_syncer(request: &Value) -> bool {
+    match writer(request) {
+        Some(name) => SYNCERS.contains(&name.as_str()),
+        None => syncer_owns(&request["object"], &["f:spec"]),
+    }
+}
+
+/// Whether the operator sends it.
+pub fn is_operator(request: &Value) -> bool {
+    writer(request).is_some_and(|name| name == FIELD_MANAGER)
+}
+
+/// Whether Argo CD or Flux owns the field at `path`, or one below it.
+pub(crate) fn syncer_owns(object: &Value, path: &[&str]) -> bool {
+    let mut entries = object["metadata"]["managedFields"].as_array().into_iter().flatten();
+    entries.any(|entry| {
+        SYNCERS.iter().any(|name| entry["manager"] == *name)
+            && path.iter().try_fold(&entry["fieldsV1"], |fields, step| fields.get(step)).is_some()
+    })
+}
+
+/// `None` if it gives no name, and only removes fields or changes its own within the second of its last write.
+fn writer(request: &Value) -> Option<String> {
     if let Some(named) = request["options"]["fieldManager"].as_str().filter(|it| !it.is_empty()) {
-        return SYNCERS.contains(&named);
+        return Some(named.to_owned());
     }
     // A manager that is named after its User-Agent only shows in `managedFields`.
-    let [before, mut after] = ["oldObject", "object"].map(|it| Entry::all_of(&request[it]));
-    after.retain(|entry| entry.text("subresource").is_empty());
-    let syncs = |entry: &Entry| SYNCERS.contains(&entry.text("manager"));
-    match after.iter().find(|entry| has_written(entry, &before)) {
-        Some(writer) => syncs(writer),
-        // It only removes fields, or changes its own within the second of its last write.
-        None => after.iter().any(|entry| syncs(entry) && entry.fields.get(&["f:spec"]).is_some()),
-    }
+    let [before, after] = ["oldObject", "object"].map(|it| Entry::all_of(&request[it]));
+    let writer =
+        after.iter().find(|it| it.text("subresource").is_empty() && has_written(it, &before))?;
+    Some(writer.text("manager").to_owned())
 }
 
 /// Owning the template says nothing, because a rollback gives it back.

@@ -15,10 +15,26 @@ const RESTARTED_AT: &str = "kubectl.kubernetes.io/restartedAt";
 
 /// The record once the template at `pointer` of `live` has become `restored`; `None` if `live` has no record.
 pub(super) fn after(live: &Value, pointer: &str, restored: &Value) -> Option<String> {
-    let mut manifest: Value = serde_json::from_str(annotation(live, LAST_APPLIED)?).ok()?;
+    let mut manifest = manifest(live)?;
     let applied = manifest.pointer_mut(pointer)?;
     *applied =
         recorded(applied, &without_restart(live.pointer(pointer)?), &without_restart(restored));
+    text(&manifest)
+}
+
+/// The record of `new`, if its template stays that of `old`.
+pub(super) fn unchanged(old: &Value, new: &Value, pointer: &str) -> Option<String> {
+    let Some(before) = manifest(old) else { return after(new, pointer, old.pointer(pointer)?) };
+    let mut manifest = manifest(new)?;
+    manifest.pointer_mut(pointer)?.clone_from(before.pointer(pointer)?);
+    text(&manifest)
+}
+
+fn manifest(object: &Value) -> Option<Value> {
+    serde_json::from_str(annotation(object, LAST_APPLIED)?).ok()
+}
+
+fn text(manifest: &Value) -> Option<String> {
     Some(format!("{manifest}\n")).filter(|text| text.len() <= LARGEST)
 }
 

@@ -55,6 +55,28 @@ pub fn warning(title: &str, pointer: &str, old: &Value, new: &Value) -> Option<S
     })
 }
 
+/// `template` without the fields that the last rollback of `live` has brought back.
+pub fn without(live: &Value, template: &Value) -> Value {
+    let noted = annotation(live, RESTORED_FIELDS).and_then(|it| serde_json::from_str(it).ok());
+    let paths: Vec<String> = noted.unwrap_or_default();
+    let left: Vec<&Value> = paths.iter().filter_map(|path| lookup(template, path)).collect();
+    pruned(template, &left).unwrap_or_default()
+}
+
+/// A copy of `value` without these parts of it, and without the maps and lists that only held them.
+fn pruned(value: &Value, parts: &[&Value]) -> Option<Value> {
+    let copy = match value {
+        _ if parts.iter().any(|part| std::ptr::eq(*part, value)) => return None,
+        Value::Array(items) => items.iter().filter_map(|item| pruned(item, parts)).collect(),
+        Value::Object(fields) => fields
+            .iter()
+            .filter_map(|(name, it)| Some((name.clone(), pruned(it, parts)?)))
+            .collect(),
+        scalar => scalar.clone(),
+    };
+    (is_blank(value) || !is_blank(&copy)).then_some(copy)
+}
+
 /// Collects the paths at which two values differ. An item that only one of them has is one difference.
 fn differences(path: &str, one: &Value, other: &Value, paths: &mut Vec<String>) {
     if one == other || (is_blank(one) && is_blank(other)) {

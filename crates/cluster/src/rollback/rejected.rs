@@ -4,6 +4,9 @@ use api::rejection::{ANNOTATION, Record};
 use engine::rejection::Rejection;
 use serde_json::Value;
 
+use super::last_applied;
+use crate::cached::meta::LAST_APPLIED;
+use crate::ownership;
 use crate::workload::{annotation, template_fingerprint};
 
 /// The record on a workload or StatefulsetRollout.
@@ -21,4 +24,34 @@ pub(crate) fn entry(
     let [template, restored] = [rejected, restored].map(template_fingerprint);
     let record = Record { rejected: rejection?.into(), template, restored };
     (record.template != record.restored).then(|| (ANNOTATION.to_owned(), record.text().into()))
+}
+
+/// The record on a workload, unless a change that no webhook saw has made it void.
+pub fn in_force(workload: &Value) -> Option<Record> {
+    read(workload).filter(|record| {
+        (record.rejected.held && is_stored(record, workload))
+            || record.restored == template_fingerprint(&workload["spec"]["template"])
+    })
+}
+
+/// Whether a workload has the rejected template.
+pub fn is_stored(record: &Record, workload: &Value) -> bool {
+    record.template == template_fingerprint(&workload["spec"]["template"])
+}
+
+/// `new` with the template at `pointer` as in `old`. The tool's records of what it has applied go back too, or its
+/// next apply would leave the fields that only the stable template has.
+pub fn with_stable_template(old: &Value, new: &Value, pointer: &str) -> Value {
+    let mut kept = new.clone();
+    let Some((stable, template)) = old.pointer(pointer).zip(kept.pointer_mut(pointer)) else {
+        return kept;
+    };
+    template.clone_from(stable);
+    if let Some(applied) = last_applied::unchanged(old, new, pointer) {
+        kept["metadata"]["annotations"][LAST_APPLIED] = applied.into();
+    }
+    if let Some(owners) = ownership::with_template_of(old, new) {
+        kept["metadata"]["managedFields"] = owners;
+    }
+    kept
 }

@@ -43,6 +43,31 @@ pub fn abort(
     template: &Value,
     rejection: Option<&Rejection>,
 ) -> Result<Value, serde_json::Error> {
+    let mut patch = unaided(kind, object)?;
+    let version = object["metadata"]["resourceVersion"].clone();
+    patch["metadata"]["annotations"][ABORTED] = version.clone();
+    patch["metadata"]["resourceVersion"] = version;
+    let rejected = &object["spec"]["template"];
+    patch["spec"]["template"] = difference(rejected, template);
+    let mut annotations = records(object, WORKLOAD_TEMPLATE, rejected, template);
+    annotations.extend(rejected::entry(rejection, rejected, template));
+    for (name, value) in annotations {
+        patch["metadata"]["annotations"][name] = value;
+    }
+    Ok(patch)
+}
+
+/// `object` as it would be once it is handed back.
+pub fn lifted(kind: Kind, object: &Value) -> Value {
+    let mut lifted = object.clone();
+    if let Ok(patch) = unaided(kind, object) {
+        json_patch::merge(&mut lifted, &patch);
+    }
+    lifted
+}
+
+/// The patch of a hand-back, from the workload alone.
+fn unaided(kind: Kind, object: &Value) -> Result<Value, serde_json::Error> {
     let seen = CachedWorkload::deserialize(object)?;
     // The strategy is saved on the workload itself, so nothing that it owns is needed.
     let (pods, sets, revisions) = Default::default();
@@ -58,18 +83,7 @@ pub fn abort(
     };
     let ownership = Ownership { control: Control::Free, in_progressing: marked(object) };
     let body = kind.adapter(object).reader.body(&snapshot, ownership);
-    let mut patch = patch(kind, object, is_held(&body).then(|| original(&body)), false);
-    let version = json!(seen.meta.resource_version);
-    patch["metadata"]["annotations"][ABORTED] = version.clone();
-    patch["metadata"]["resourceVersion"] = version;
-    let rejected = &object["spec"]["template"];
-    patch["spec"]["template"] = difference(rejected, template);
-    let mut annotations = records(object, WORKLOAD_TEMPLATE, rejected, template);
-    annotations.extend(rejected::entry(rejection, rejected, template));
-    for (name, value) in annotations {
-        patch["metadata"]["annotations"][name] = value;
-    }
-    Ok(patch)
+    Ok(patch(kind, object, is_held(&body).then(|| original(&body)), false))
 }
 
 /// Whether [`abort`] has handed the workload back, and nothing has held it since.

@@ -459,7 +459,7 @@ pub fn label<'a>(object: &'a Value, name: &str) -> Option<&'a str> {
 }
 
 /// Removes an entry of a raw object's `labels` or `annotations`. An emptied map goes too, as in the API server.
-pub(crate) fn unmark(object: &mut Value, map: &str, name: &str) {
+pub fn unmark(object: &mut Value, map: &str, name: &str) {
     let Some(metadata) = object["metadata"].as_object_mut() else { return };
     let Some(marks) = metadata.get_mut(map).and_then(Value::as_object_mut) else { return };
     if marks.remove(name).is_some() && marks.is_empty() {

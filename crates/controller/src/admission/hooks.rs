@@ -16,6 +16,7 @@
 use api::batches::names::{ABORTED, CONTROL_INFO, IN_PROGRESSING, ROLLOUT_ID, WORKLOAD_TYPE};
 use api::bedrock::OWNER_ANNOTATION;
 use api::checks;
+use api::rejection::ANNOTATION as REJECTED;
 use cluster::Kind;
 use cluster::autoscaler::{DISABLED, OWN_SCALE_UP};
 use cluster::traffic::PINNED;
@@ -167,8 +168,8 @@ fn neighbours(client_config: &Value, namespace: Option<&str>) -> [Value; 2] {
     [services, hook(autoscalers, &["CREATE", "UPDATE"], &concerns)]
 }
 
-/// The CEL condition for workload updates that need review: a new template or rollout id and,
-/// during a release, lifting the hold or removing one of our labels or annotations.
+/// The CEL condition for workload updates that need review: a new template or rollout id, what may end
+/// a rejection and, during a release, lifting the hold or removing one of our labels or annotations.
 fn condition(kind: Kind) -> String {
     let lifts_hold = kind.lifts_hold();
     let annotations = [vec![IN_PROGRESSING, CONTROL_INFO], kind.extra_annotations()].concat();
@@ -184,16 +185,24 @@ fn condition(kind: Kind) -> String {
         "has(oldObject.metadata.annotations) && {}.exists(mark, mark in oldObject.metadata.annotations)",
         list(&[IN_PROGRESSING, CONTROL_INFO])
     );
-    let id = |object: &str| {
-        format!(
-            "(has({object}.metadata.annotations) && '{ROLLOUT_ID}' in {object}.metadata.annotations ? \
-             {object}.metadata.annotations['{ROLLOUT_ID}'] : '')"
-        )
+    let differs = |map: &str, name: &str| {
+        let value = |object: &str| {
+            format!(
+                "(has({object}.metadata.{map}) && '{name}' in {object}.metadata.{map} ? \
+                 {object}.metadata.{map}['{name}'] : '')"
+            )
+        };
+        format!("{} != {}", value("object"), value("oldObject"))
     };
+    let ends_rejection = format!(
+        "has(oldObject.metadata.annotations) && '{REJECTED}' in oldObject.metadata.annotations && ({} || {})",
+        differs("annotations", REJECTED),
+        differs("labels", ROLLOUT_ID),
+    );
     format!(
-        "object.spec.template != oldObject.spec.template || {} != {} || ({marked} && ({lifts_hold} || {} || {}))",
-        id("object"),
-        id("oldObject"),
+        "object.spec.template != oldObject.spec.template || {} || ({ends_rejection}) || \
+         ({marked} && ({lifts_hold} || {} || {}))",
+        differs("annotations", ROLLOUT_ID),
         lost("annotations", &annotations),
         lost("labels", &labels),
     )

@@ -13,6 +13,7 @@ mod ending;
 mod manual_edits;
 mod neighbours;
 pub mod hooks;
+mod rejected;
 mod rolled_back;
 mod rollout_checks;
 mod rollouts;

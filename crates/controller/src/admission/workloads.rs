@@ -12,6 +12,7 @@ use engine::admit::workload::{Update, WorkloadMarks, WorkloadVerdict, judge as d
 use serde_json::{Value, json};
 
 use super::answer::{ReviewResult, is_subresource};
+use super::rejected::{self, Amended};
 use super::{Webhook, rolled_back};
 
 /// Reviews an update.
@@ -29,7 +30,12 @@ pub(super) fn review_request(admission: &Webhook, request: &Value) -> ReviewResu
     }
     let key = Key::new(text(&request["namespace"]), text(&request["name"]));
     let workload = WorkloadKey::new(kind, key);
-    let mut result = hold(admission, &workload, old, new);
+    let amended = match rejected::review(admission, &workload, request) {
+        Ok(amended) => amended,
+        Err(message) => return ReviewResult::unavailable(message),
+    };
+    let mut result = hold_amended(admission, &workload, new, &amended);
+    let new = &amended.new;
     if result.denied.is_none() {
         rolled_back::review(&mut result, &workload, old, new);
         if kind.is_on_nodes() && (result.word == Some("held") || marks(old).in_progressing) {
@@ -41,6 +47,29 @@ pub(super) fn review_request(admission: &Webhook, request: &Value) -> ReviewResu
         if let Some(owners) = ownership::returned(old, new) {
             result.change.get_or_insert_default()["metadata"]["managedFields"] = owners;
         }
+    }
+    result
+}
+
+/// Like [`hold`], with a change that applies to the object that was `sent`.
+fn hold_amended(
+    admission: &Webhook,
+    workload: &WorkloadKey,
+    sent: &Value,
+    amended: &Amended,
+) -> ReviewResult {
+    let Amended { old, new, warning } = amended;
+    let mut result =
+        old.as_ref().map(|old| hold(admission, workload, old, new)).unwrap_or_default();
+    if result.denied.is_some() {
+        return result;
+    }
+    if new != sent {
+        let patch = result.change.take().unwrap_or_else(|| json!({}));
+        result.change = changed(sent, new, &patch, "allowed").change;
+    }
+    if let Some(warning) = warning {
+        (result.warnings, result.word) = (vec![warning.clone()], Some("kept-held"));
     }
     result
 }

@@ -100,7 +100,7 @@ impl Resource for Observed {
         };
         let urgent = match action {
             Action::Create(plan) | Action::Update(plan) => plan.paused,
-            _ => matches!(action, Action::Hold | Action::RollBack | Action::Route(..)),
+            _ => matches!(action, Action::Hold | Action::RollBack(_) | Action::Route(..)),
         };
         let revertible = matches!(
             action,
@@ -109,7 +109,11 @@ impl Resource for Observed {
         // Neither a recreated workload nor the hold of a new revision inherits a backoff.
         let uid = self.live.as_ref().map_or("", |live| &live.uid);
         let held = self.world.workload.as_ref().filter(|_| *action == Action::Hold);
-        let key = format!("{action:?} {uid} {}", held.map_or("", |it| &it.update_revision));
+        let key = match action {
+            // Its rejection has the time of each try.
+            Action::RollBack(_) => format!("{} {uid}", action.name()),
+            _ => format!("{action:?} {uid} {}", held.map_or("", |it| &it.update_revision)),
+        };
         ActionInfo {
             name: action.name(),
             pods: 0,

@@ -20,6 +20,15 @@ pub fn rollout_disabled(world: &rollout::World) -> Vec<String> {
 fn rollout_ended(world: &rollout::World, verb: &str, frozen: bool) -> Vec<String> {
     let rollout = &world.rollout;
     let manages = !rollout.deleted && !rollout.disabled && rollout.rival.is_none();
+    let held =
+        world.rejected.as_ref().filter(|it| it.rejection.held && (it.can_restore || !it.stored));
+    if let Some(held) = held.filter(|_| manages) {
+        return vec![format!(
+            "{verb} Rollout {} leaves {} at its stable template, but the next sync sends the rejected revision {} \
+             to all Pods without steps: revert it in Git first",
+            rollout.name, rollout.workload, held.rejection.revision
+        )];
+    }
     let releasing = world.workload.as_ref().filter(|it| it.marked && it.old > 0 && !it.in_rollback);
     let Some(workload) = releasing.filter(|_| manages) else { return Vec::new() };
     let rollout::StepRollout { name, namespace, workload: title, .. } = rollout;

@@ -5,6 +5,7 @@
 //! [`ending`] warns a user who ends a release early, and [`steps`] says when their number may change.
 
 pub mod ending;
+pub mod rejected;
 pub mod statefulset_rollout;
 pub mod steps;
 pub mod workload;

@@ -23,7 +23,7 @@ fn rolled_back_at(world: &mut World, change: impl Fn(&mut World, i64)) -> Option
         let decision = decide(world, now);
         world.status = decision.status;
         let stuck = world.status.condition(ConditionKind::Stuck).is_some_and(|it| it.holds);
-        assert_eq!(stuck, decision.action == Some(Action::RollBack), "{second}");
+        assert_eq!(stuck, matches!(decision.action, Some(Action::RollBack(_))), "{second}");
         on_release(world, |release| {
             if let Some(Action::Update(plan)) = decision.action {
                 release.plan = plan;

@@ -18,6 +18,7 @@ mod changes;
 mod ending;
 mod blocked;
 mod stuck;
+mod rejected;
 mod traffic;
 mod share;
 mod health;

@@ -183,6 +183,7 @@ impl Cluster {
             }),
             other_manager: None,
             label_contested: false,
+            rejected: None,
             group: None,
             coverage: Default::default(),
             network: None,
@@ -252,7 +253,8 @@ impl Cluster {
                 rollout.marked_hash = Some(rollout.hash.clone());
             }
             Action::Route(..) => unreachable!("the model routes no traffic"),
-            Action::RollBack => {
+            Action::Retry => unreachable!("the model has no syncer"),
+            Action::RollBack(_) => {
                 let stable = self.status.history.stable().expect("there is a way back");
                 self.change(stable[1..].parse().expect("a template"));
             }

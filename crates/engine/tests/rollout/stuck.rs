@@ -168,6 +168,6 @@ fn a_rollback_waits_for_confirmation_and_is_repeated_but_reported_once() {
     for events in [vec!["RolledBack"], vec![]] {
         let decision = after(&mut world, 601);
         assert_eq!(notice_reasons(&decision), events);
-        assert_eq!(decision.action, Some(Action::RollBack));
+        assert!(matches!(decision.action, Some(Action::RollBack(Some(it))) if it.revision == "v2"));
     }
 }

@@ -103,6 +103,7 @@ pub fn engine_rollout_status(status: &RolloutStatus) -> inner::Status {
         group: status.group.as_ref().map(Into::into),
         history: (&status.history).into(),
         rejected: status.rejected.as_ref().map(Into::into),
+        rejected_change_id: status.rejected_change_id.clone(),
         check: status.check.as_ref().map(CheckStatus::to_engine),
         traffic: status.traffic.as_ref().map(Into::into),
     }
@@ -173,6 +174,7 @@ pub fn rollout_status(
         group: status.group.as_ref().map(Into::into),
         history: (&status.history).into(),
         rejected: status.rejected.as_ref().map(Into::into),
+        rejected_change_id: status.rejected_change_id.clone(),
         check: status.check.as_ref().map(CheckStatus::from),
         conditions,
         phase: status.phase.map(|phase| phase.name().to_owned()).unwrap_or_default(),

@@ -7,7 +7,9 @@ mod route;
 
 use api::batches::engine::rollout as convert;
 use api::batches::names::{PLAN_HASH, ROLLOUT_FINALIZER, WORKLOAD_TYPE};
+use api::rejection::{ANNOTATION as REJECTED, RETRY};
 use engine::front::rollout::Action;
+use engine::rejection::Rejection;
 use engine::world::Uid;
 use http::Method;
 use kube::ResourceExt;
@@ -61,7 +63,12 @@ impl Writer<'_> {
                 self.patch_rollout(json!({ "annotations": { PLAN_HASH: hash } })).await
             }
             Action::Route(targets, routing) => self.route(targets, routing).await,
-            Action::RollBack => self.roll_back().await,
+            Action::RollBack(rejection) => self.roll_back(rejection.as_ref()).await,
+            Action::Retry => {
+                let Some(live) = &observed.live else { return Ok(()) };
+                let retry = json!({ "metadata": { "annotations": { REJECTED: RETRY } } });
+                self.patch_workload(live, retry).await
+            }
             Action::RemoveFinalizer => self.remove_finalizer().await,
             Action::Label => {
                 let Some(live) = &observed.live else { return Ok(()) };
@@ -112,7 +119,7 @@ impl Writer<'_> {
         }
     }
 
-    async fn roll_back(&mut self) -> Result<(), Error> {
+    async fn roll_back(&mut self, rejection: Option<&Rejection>) -> Result<(), Error> {
         let observed = self.observed;
         let (Some(live), Some(source)) = (&observed.live, &observed.rollback_source) else {
             return Ok(());
@@ -122,7 +129,7 @@ impl Writer<'_> {
             observed.world.rollout.rollback_in_batch && workload.kind.facts().rolls_back_in_batches;
         let object = Object::workload(workload, path, uid, resource_version);
         let patch = |live: &Value, revision: &Value| {
-            rollback::workload(live, &rollback::template(revision), skip_steps, None)
+            rollback::workload(live, &rollback::template(revision), skip_steps, rejection)
         };
         self.work.restore(source, &object, patch).await
     }

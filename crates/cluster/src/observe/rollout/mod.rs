@@ -5,6 +5,9 @@ pub(crate) mod network;
 mod review;
 mod stable;
 mod coverage;
+mod rejected;
+
+pub use rejected::{RepeatContext, repeat_context};
 
 use std::sync::Arc;
 
@@ -116,6 +119,7 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::RolloutSettings) ->
         release: release.map(|release| read_release(&stores, release, &rollout)),
         other_manager: None,
         label_contested: false,
+        rejected: None,
         network: None,
         group: stores.group(&seen.subject()),
         coverage: inner::NodeCoverage::default(),
@@ -125,12 +129,10 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::RolloutSettings) ->
     };
     world.coverage = coverage::read(&stores, seen, &world).unwrap_or_default();
     world.network = network::observe(&stores, seen, &rollout, &world);
-    let rollback_source = rollback::source(
-        &stores,
-        seen.workload.as_ref(),
-        world.rollout.on_failure,
-        &world.status.history,
-    );
+    world.rejected = live.as_ref().and_then(|live| rejected::read(&stores, seen, live, &world));
+    let policy = world.stored_rejected().map_or(world.rollout.on_failure, |_| OnFailure::RollBack);
+    let rollback_source =
+        rollback::source(&stores, seen.workload.as_ref(), policy, &world.status.history);
     if rollback_source.is_none() {
         world.rollout.on_failure = OnFailure::Hold;
     }

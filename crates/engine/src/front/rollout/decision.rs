@@ -4,6 +4,7 @@ use jiff::Timestamp;
 
 use crate::checkpoint::Checkpoint;
 use crate::front::Notice;
+use crate::rejection::Rejection;
 use crate::traffic::{Routing, Targets};
 use crate::world::Uid;
 
@@ -54,8 +55,10 @@ pub enum Action {
     Delete(Uid),
     /// Make these Services and routes say this, in an order in which no route names a missing Service.
     Route(Targets, Routing),
-    /// Put the stable template back into the workload, as `sluice abort` does.
-    RollBack,
+    /// Put the stable template back into the workload, as `sluice abort` does, and record this rejection.
+    RollBack(Option<Rejection>),
+    /// End the rejection, as `sluice retry` does.
+    Retry,
     /// Hand the workload back, under the resourceVersion that was read. Removes any remaining hold, and the
     /// mark in the same write or a later one.
     HandBack {
@@ -74,7 +77,8 @@ impl Action {
             Self::Label => "label",
             Self::Hold => "hold",
             Self::Route(..) => "route",
-            Self::RollBack => "roll-back",
+            Self::RollBack(_) => "roll-back",
+            Self::Retry => "retry",
             Self::Create(_) => "create-release",
             Self::Update(_) => "update-release",
             Self::Promote(_) => "promote-release",

@@ -1,7 +1,7 @@
 //! Shows on the Rollout why its BatchRelease is holding a step's Pods.
 
 use super::status::{ConditionKind, Phase};
-use super::{Reconcile, blue_green, check, lost_nodes, restore, traffic};
+use super::{Reconcile, blue_green, check, lost_nodes, rejected, restore, traffic};
 use crate::analysis::Verdict;
 use crate::reason::Reason;
 
@@ -10,7 +10,8 @@ pub(super) fn note(cx: &mut Reconcile<'_>) {
     let of_release = |status: &super::Status| {
         status.condition(ConditionKind::Blocked).is_some_and(|it| it.reason.blocks())
     };
-    let (was, held) = (of_release(&cx.world.status), why(cx).or_else(|| traffic::block(cx)));
+    let was = of_release(&cx.world.status);
+    let held = rejected::block(cx).or_else(|| why(cx)).or_else(|| traffic::block(cx));
     if held.is_none() && of_release(&cx.status) {
         cx.status.remove_condition(ConditionKind::Blocked);
     }

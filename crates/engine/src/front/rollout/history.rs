@@ -7,6 +7,9 @@ use super::{Reconcile, World, lost_nodes};
 /// it outside a release.
 pub(super) fn record(cx: &mut Reconcile<'_>) {
     let Some(workload) = cx.workload().filter(|workload| workload.is_observed()) else { return };
+    if cx.world.stored_rejected().is_some() {
+        return;
+    }
     let succeeded =
         |status: &Status| status.condition(ConditionKind::Succeeded).is_some_and(|it| it.holds);
     let (had_succeeded, has_succeeded) = (succeeded(&cx.world.status), succeeded(&cx.status));

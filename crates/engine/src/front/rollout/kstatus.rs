@@ -5,7 +5,7 @@
 //! `Reconciling` until the deadline.
 
 use super::status::{Condition, ConditionKind, Phase, Status, StepState};
-use super::{Action, Reconcile, change, check, release};
+use super::{Action, Reconcile, change, check, rejected, release};
 use crate::group::Group;
 use crate::reason::Reason;
 
@@ -66,6 +66,13 @@ fn verdict(cx: &mut Reconcile<'_>) -> Option<Verdict> {
         }
         cx.wake_at(deadline);
         return Some(Verdict::reconciling(missing.reason, &missing.message));
+    }
+    if let Some(message) = rejected::message(cx) {
+        return Some(Verdict {
+            kind: ConditionKind::Stalled,
+            reason: Reason::RevisionRejected,
+            message,
+        });
     }
     if phase == Phase::Initial || has_new_change(cx, phase) {
         let text = format!("a change of {} is being picked up", cx.world.rollout.workload);

@@ -31,6 +31,7 @@ mod restore;
 mod stuck;
 mod stall;
 mod rollback;
+mod rejected;
 mod held;
 mod notice;
 mod kstatus;
@@ -41,6 +42,7 @@ pub use batch_message::BatchMessage;
 pub use decision::{Action, Decision};
 pub use health::probation;
 pub use lost_nodes::{ACCEPT_LOST_NODES, LostNodes, NodeCoverage};
+pub use rejected::Rejected;
 pub use status::{Canary, Condition, ConditionKind, Finalising, Phase, Status, StepState};
 pub use world::{
     Evidence, OwnedRelease, Pause, Policy, ReleasePlan, RolloutSettings, Step, StepRollout,
@@ -84,6 +86,7 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     rollback::decide(&mut cx);
     traffic::write(&mut cx);
     traffic::report(&mut cx);
+    rejected::note(&mut cx);
     held::note(&mut cx);
     stranded::note(&mut cx);
     lost_nodes::record(&mut cx);

@@ -34,6 +34,7 @@ pub(super) fn add_notices(cx: &mut Reconcile<'_>) {
     let blocked = |status: &Status| status.condition(ConditionKind::Blocked).cloned();
     if let Some(now) = blocked(&new).filter(|now| !now.reason.is_transient())
         && !gate::has_own_notice(now.reason)
+        && now.reason != Reason::RevisionRejected
         && blocked(old).is_none_or(|before| before.reason != now.reason)
     {
         cx.warn_once(now.reason, now.message);

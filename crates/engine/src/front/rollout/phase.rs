@@ -4,8 +4,8 @@ use super::cause::{Obstacle, Stage};
 use super::status::{Canary, ConditionKind, Phase, StepState};
 use super::world::WorkloadSummary;
 use super::{
-    Action, Flow, Reconcile, abort, change, check, finalise, progress, protection, release,
-    restore, traffic, withheld,
+    Action, Flow, Reconcile, abort, change, check, finalise, progress, protection, rejected,
+    release, restore, traffic, withheld,
 };
 use crate::analysis::Verdict;
 use crate::explain::{Explain, Explanation, ObjectName, Remedy};
@@ -14,7 +14,7 @@ use crate::reason::Reason;
 
 /// The message while there is no workload.
 const NOT_FOUND: &str = "Workload Not Found";
-const HEALTHY: &str = "rollout is healthy";
+pub(super) const HEALTHY: &str = "rollout is healthy";
 
 /// Where the Rollout goes from here.
 pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
@@ -37,6 +37,9 @@ pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
         }
         // Before anything else: once the workload is handed back, the copy would pass for a user's own.
         return release::delete(cx, copy);
+    }
+    if let Some(flow) = rejected::withdraw(cx) {
+        return flow;
     }
     if rollout.deleted {
         return terminate(cx);
@@ -186,6 +189,9 @@ fn refresh(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
 fn healthy(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
     if let Some(flow) = restore::resume(cx, workload) {
         return flow;
+    }
+    if cx.world.stored_rejected().is_some() {
+        return Flow::Rest;
     }
     if workload.marked {
         cx.status.inherited_replicas = None;

@@ -6,6 +6,7 @@ use super::status::ConditionKind;
 use super::{Action, Reconcile, check, health, lost_nodes, stall};
 use crate::gate::CheckStatus;
 use crate::reason::Reason;
+use crate::rejection::Rejection;
 
 /// Asks for the rollback when it is due, and maintains the condition `RolledBack`.
 pub(super) fn decide(cx: &mut Reconcile<'_>) {
@@ -34,7 +35,8 @@ pub(super) fn decide(cx: &mut Reconcile<'_>) {
         // The first try has not got through, so the batch is stopped before the next.
         return;
     }
-    cx.action = Some(Action::RollBack);
+    let rejection = Rejection::new(&workload.update_revision, &cause, cx.now);
+    cx.action = Some(Action::RollBack(Some(rejection)));
 }
 
 /// How the release has missed its deadline, if it has.

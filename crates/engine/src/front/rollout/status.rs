@@ -31,6 +31,8 @@ pub struct Status {
     pub history: ReleaseHistory,
     /// `rejected`: the revision that was last taken back.
     pub rejected: Option<Rejection>,
+    /// `rejectedChangeID`: the `changeID` that was last seen beside it.
+    pub rejected_change_id: Option<String>,
     /// `inheritedReplicas`: the initial size of the unfinished release that the current one superseded.
     pub inherited_replicas: Option<u32>,
     /// `domain`: the one that its BatchRelease is updating.

@@ -54,6 +54,7 @@ mod tests {
             release: None,
             other_manager: None,
             label_contested: false,
+            rejected: None,
             group: None,
             coverage: Default::default(),
             network: None,

@@ -17,8 +17,8 @@ use crate::rollback::OnFailure;
 use crate::traffic::{Network, TrafficSpec};
 use crate::world::{CreateFailure, Pod, Uid};
 
-use super::NodeCoverage;
 use super::status::Status;
+use super::{NodeCoverage, Rejected};
 
 /// The input of one decision.
 #[derive(Clone, Debug, PartialEq)]
@@ -37,6 +37,8 @@ pub struct World {
     pub other_manager: Option<String>,
     /// Whether the operator recently had to restore the webhook's label on the workload more than once.
     pub label_contested: bool,
+    /// The rejection that its workload records.
+    pub rejected: Option<Rejected>,
     /// What tells the stable revision where the status does not.
     pub evidence: Evidence,
     /// What its annotations ask of checks, and the latest look.

@@ -1,0 +1,93 @@
+//! What the caches say about the rejected revision of a Rollout's workload, for the loop and the webhook.
+
+use api::batches::Rollout;
+use api::batches::engine::rollout::engine_rollout_status;
+use api::batches::names::IN_PROGRESSING;
+use api::rejection::holds_every_repeat;
+use engine::admit::workload::UpdateMode;
+use engine::front::rollout::{Phase, Rejected, Status, World};
+use engine::rollback::OnFailure;
+use serde_json::Value;
+
+use super::LiveWorkload;
+use crate::cached::Resource;
+use crate::caches::{Caches, Stores};
+use crate::kind::Kind;
+use crate::rollback::{self, rejected};
+use crate::subject::WorkloadKey;
+use crate::workload::{Snapshot, annotation, held, leader, marked, template_differs};
+
+/// The rejection that the workload records, if this Rollout manages it.
+pub(super) fn read(
+    stores: &Stores,
+    seen: &Resource<Rollout>,
+    live: &LiveWorkload,
+    world: &World,
+) -> Option<Rejected> {
+    let LiveWorkload { workload, object, .. } = live;
+    let record = rejected::in_force(object).filter(|_| world.rollout.rival.is_none())?;
+    let (rollout, status) = (seen.object.as_ref().ok()?, &stores.workload(workload)?.status);
+    // Below a partition, Pods come from `currentRevision`. A restore makes that the template's.
+    let is_current = world.workload.as_ref()?.is_observed()
+        && !status.current_revision.is_empty()
+        && status.current_revision == status.update_revision;
+    Some(Rejected {
+        rejection: (&record.rejected).into(),
+        stored: rejected::is_stored(&record, object),
+        exposed: is_current || !has_lasting_hold(workload.kind, object),
+        can_restore: can_restore(stores, workload, &world.status),
+        change_id: rollout.spec.change_id.clone(),
+        change_id_synced: seen.change_id_synced || holds_every_repeat(&rollout.metadata),
+    })
+}
+
+/// What the webhook needs to know about a repeat of the rejected template.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct RepeatContext {
+    /// Whether the Rollout takes every writer for a syncer.
+    pub holds_every_repeat: bool,
+    /// Whether a hold would keep the template from all Pods, also from those that are yet to be created.
+    pub can_be_held: bool,
+}
+
+/// The context of an update from `old` to `new`; `None` if no Rollout names the workload.
+pub fn repeat_context(
+    caches: &Caches,
+    workload: &WorkloadKey,
+    old: &Value,
+    new: &Value,
+) -> Option<RepeatContext> {
+    let stores = caches.lock();
+    let rollout =
+        leader(&stores, workload, annotation(old, IN_PROGRESSING))?.object.as_ref().ok()?;
+    let status = rollout.status.as_ref().map(engine_rollout_status).unwrap_or_default();
+    let can_be_held = status.phase == Some(Phase::Healthy)
+        && has_lasting_hold(workload.kind, new)
+        && Snapshot::of(&stores, workload).is_some_and(|it| is_rolled_back(&it, old))
+        && can_restore(&stores, workload, &status);
+    Some(RepeatContext { holds_every_repeat: holds_every_repeat(&rollout.metadata), can_be_held })
+}
+
+/// Whether a hold also covers Pods that are lost or added. Without replicas every controller forgets which
+/// revision ran, and without a history it deletes that revision too.
+fn has_lasting_hold(kind: Kind, object: &Value) -> bool {
+    !kind.is_on_nodes()
+        && kind.update_type(object) == UpdateMode::Rolling
+        && kind.replicas(object, object) > 0
+        && object["spec"]["revisionHistoryLimit"] != 0
+}
+
+/// Whether `stored` is handed back, and both its Pods and its controller are at its template.
+fn is_rolled_back(snapshot: &Snapshot<'_>, stored: &Value) -> bool {
+    let Snapshot { kind, seen, object, .. } = snapshot;
+    let counts = kind.adapter(object).reader.read(snapshot, None);
+    !(marked(stored) || held(*kind, stored) || template_differs(object, stored))
+        && seen.status.observed_generation >= seen.meta.generation
+        && seen.status.current_revision == seen.status.update_revision
+        && counts.old == 0
+        && counts.updated > 0
+}
+
+fn can_restore(stores: &Stores, workload: &WorkloadKey, status: &Status) -> bool {
+    rollback::source(stores, Some(workload), OnFailure::RollBack, &status.history).is_some()
+}
