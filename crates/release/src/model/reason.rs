@@ -232,7 +232,7 @@ impl From<Reason> for ReasonCode {
             | MinReadyDegradedMissingAnnotations | MinReadyDegradedDriftDetected
             | MaxUnavailableReached | OtherDomainDown | DomainLabelMissing | WaitingForNodes
             | NodesForbidden | CannotChoosePods | InvalidAnnotation | WaitingForChecks
-            | ThirdVersionHeld | NodesLost | WaitingForTurn
+            | ThirdVersionHeld | RevisionRejected | NodesLost | WaitingForTurn
             | TrafficForbidden | TrafficTargetNotFound | CannotRoute
             | StableDown | CanaryDown | TooFewStablePods | RoutingPending | RoutingUndone
             | AbandonedPodsServe | UnknownIngressController | LookupForbidden | SharedService

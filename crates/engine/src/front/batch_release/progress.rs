@@ -54,7 +54,7 @@ impl Remark {
             | StableDown | CanaryDown | TooFewStablePods | RoutingPending | RoutingUndone
             | AbandonedPodsServe | UnknownIngressController | LookupForbidden | SharedService
             | SharedBudget | StaleRouteStatus
-            | NodeUnavailable | NodesLost | GroupMemberDown
+            | NodeUnavailable | NodesLost | GroupMemberDown | RevisionRejected
             | Reason::None => {
                 if reason.blocks() { ProgressState::Held } else { ProgressState::On }
             }
