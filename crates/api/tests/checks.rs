@@ -1,6 +1,6 @@
 //! A RolloutCheck's validation and defaults, and the annotation that names it.
 
-use api::checks::{CheckReport, RolloutCheckSpec, validate};
+use api::checks::{CheckReport, RolloutCheckSpec, preset_names, validate};
 use api::{Severity, batches, parse};
 use engine::analysis::{CheckResult, Number, OnNoData, Reason, Rule, Tolerance, Verdict, Worse};
 use serde_json::{Value, json};
@@ -57,7 +57,19 @@ fn a_sound_spec_has_no_findings_and_gets_its_defaults() {
 #[test]
 fn each_mistake_in_a_check_is_told_once_at_its_field() {
     for (fields, expect) in [
-        ("", ": needs a `query` or a `url`"),
+        ("", ": needs a `preset`, a `query` or a `url`"),
+        ("preset: errors", ".preset: \"errors\" is not one of cpu, memory"),
+        ("preset: cpu, query: $pods", ".query: cannot go with `preset`"),
+        ("preset: cpu, dividedBy: $pods", ".dividedBy: cannot go with `preset`"),
+        ("preset: cpu, url: 'http://a'", ".url: cannot go with `preset`"),
+        ("preset: cpu, worse: Lower", ".worse: cannot go with `preset`"),
+        ("preset: cpu, max: 1, tolerance: 1", ".tolerance: cannot go with `max`"),
+        ("preset: cpu, steps: [1, 0]", ".steps[1]: is 0"),
+        ("preset: cpu, steps: [50%]", ".steps[0]: must be a whole number"),
+        ("preset: cpu, podLabel: k8s.pod.name", ".podLabel: \"k8s.pod.name\" is no label name"),
+        ("preset: cpu, podLabel: namespace", ".podLabel: is the same as"),
+        ("url: 'http://a', podLabel: a", ".podLabel: cannot go with `url`"),
+        ("url: 'http://a', followsLoad: true", ".followsLoad: cannot go with `url`"),
         ("query: ' '", ".query: is empty"),
         ("query: up", ".query: has no $pods"),
         ("query: 'a{$pod}'", ".query: has the unknown variable \"$pod\""),
@@ -105,6 +117,7 @@ fn each_mistake_in_the_spec_is_told_once_at_its_field() {
         (&check("a.b"), "", "checks[0].name: \"a.b\" is no DNS label"),
         (&one, "durationSeconds: 0", "durationSeconds: is 0"),
         (&one, "durationSeconds: 605", "durationSeconds: is 605, but must be a multiple of ten"),
+        (&one, "rangeSeconds: 0", "rangeSeconds: is 0"),
         (&one, "warmUpSeconds: -1", "warmUpSeconds: is -1"),
         (&one, "podLabel: 'a\"b'", "podLabel: "),
         (&one, "namespaceLabel: ''", "namespaceLabel: "),
@@ -121,6 +134,7 @@ fn each_mistake_in_the_spec_is_told_once_at_its_field() {
 #[test]
 fn what_is_probably_not_meant_is_a_warning() {
     only("{checks: [{name: a, query: $pods}]}", "warning: spec.checks: has only comparisons");
+    only("{rangeSeconds: 60, checks: [{name: a, query: a, max: 1}]}", "warning: spec.rangeSeconds");
     only(
         "{checks: [{name: a, query: $pods, dividedBy: b, max: 1}]}",
         "warning: spec.checks[0].dividedBy",
@@ -169,4 +183,51 @@ fn a_report_has_every_key_and_is_read_back() {
             "limit": 0.5, "message": "why"})
     );
     assert_eq!(report.to_engine(), Some(result));
+}
+
+#[test]
+fn a_preset_is_a_sound_query_by_the_checks_label_and_the_specs_range() {
+    for name in preset_names() {
+        let mut spec = typed(&format!(
+            "{{rangeSeconds: 300, podLabel: outer, checks: [{{name: a, preset: {name}, podLabel: own, max: 1}}]}}"
+        ));
+        (spec.checks, spec.range_seconds) = (spec.expanded_checks(), None);
+        spec.checks[0].preset = None;
+        assert_eq!(spec.findings(), [], "{name}");
+        let spec = spec.to_engine().unwrap();
+        let text = spec.checks[0].query().unwrap().text();
+        assert_eq!(text.matches("by (").count(), text.matches("by (own").count(), "{text}");
+        assert_eq!(
+            spec.settling(&spec.checks[0]).as_secs(),
+            if name == "memory" { 60 } else { 360 }
+        );
+    }
+    assert!(typed("{checks: [{name: a, preset: newer}]}").to_engine().is_err());
+    let slow = typed("{durationSeconds: 3600, checks: [{name: a, preset: restarts}]}");
+    assert!(slow.expanded_checks()[0].query.as_ref().unwrap().contains("[720s]"));
+}
+
+#[test]
+fn a_checks_own_numbers_replace_the_rule_of_its_preset() {
+    let number = |value| Number::new(value).unwrap();
+    let amount =
+        |it| Rule::Compare { worse: Worse::Higher, tolerance: Tolerance::Amount(number(it)) };
+    let drop =
+        |it| Rule::Compare { worse: Worse::Lower, tolerance: Tolerance::Percent(number(it)) };
+    for (fields, rule, follows_load) in [
+        ("cpu", Rule::default(), true),
+        ("cpu, followsLoad: false", Rule::default(), false),
+        ("otel-errors", amount(0.005), false),
+        ("otel-errors, max: 0.1", Rule::Max(number(0.1)), false),
+        ("istio-throughput", drop(50.0), true),
+        ("istio-throughput, tolerancePercent: 30", drop(30.0), true),
+        ("istio-throughput, min: 3", Rule::Min(number(3.0)), true),
+        ("restarts", Rule::Max(number(0.05)), false),
+        ("restarts, tolerance: 1", amount(1.0), false),
+    ] {
+        let spec =
+            typed(&format!("{{checks: [{{name: a, preset: {fields}}}]}}")).to_engine().unwrap();
+        let query = spec.checks[0].query().unwrap();
+        assert_eq!((query.rule, query.follows_load), (rule, Some(follows_load)), "{fields}");
+    }
 }

@@ -1,14 +1,16 @@
 //! A stage's `check`, and what a release does with its verdicts. Doc comments on fields become the
 //! descriptions in the JSON Schema.
 
-use api::checks::{FIELDS, OnNoData, RolloutCheckSpec, Worse};
+use api::checks::{FIELDS, OnNoData, RolloutCheckSpec, Worse, preset_names};
 use api::{Finding, Severity};
+use engine::analysis::{Forecast, Spec, StepShape, forecast};
+use engine::quantity::IntOrPercent;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Number, Value, json};
 
 use super::render::without_nulls;
-use super::{Mistakes, Orchestration};
+use super::{Mistakes, Orchestration, ServiceKind};
 
 /// The spec of a RolloutCheck, in snake_case.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
@@ -20,6 +22,8 @@ pub struct StageCheck {
     duration_seconds: Option<u32>,
     /// How long a Pod is ignored after it becomes ready. The default is 60.
     warm_up_seconds: Option<u32>,
+    /// The range of the presets' rates, which must hold two scrapes. The default is 120.
+    range_seconds: Option<u32>,
     /// The metrics' label with a Pod's name. The default is pod.
     pod_label: Option<String>,
     /// The metrics' label with a Pod's namespace. The default is namespace.
@@ -32,6 +36,9 @@ pub struct StageCheck {
 struct Check {
     /// A DNS label that no other check of the stage has.
     name: String,
+    /// Instead of a query: a built-in one, with its own rule unless the check has a tolerance, max or min.
+    #[schemars(extend("enum" = preset_names()))]
+    preset: Option<String>,
     /// PromQL with one series for each Pod; $pods stands for their matchers. Without $pods: one series
     /// altogether, and max or min.
     query: Option<String>,
@@ -53,6 +60,14 @@ struct Check {
     on_no_data: Option<OnNoData>,
     /// Instead of a query: an address that must answer a GET with 2xx.
     url: Option<String>,
+    /// The phases that it applies to, by their percentages. The default is all.
+    steps: Option<Vec<u32>>,
+    /// Replaces the stage's pod_label for this check.
+    pod_label: Option<String>,
+    /// Replaces the stage's namespace_label for this check.
+    namespace_label: Option<String>,
+    /// Whether the value grows with a Pod's requests. By default that is read from the query.
+    follows_load: Option<bool>,
 }
 
 /// What a release does when it fails in a cluster.
@@ -72,6 +87,23 @@ pub enum Promotion {
 }
 
 impl StageCheck {
+    /// With the `steps` of the rollout that a launch in these phases writes. A launch may have other phases than
+    /// the file, so the next one takes over the checks of one that is missing.
+    pub(crate) fn in_phases(&self, kind: ServiceKind, phases: &[u8]) -> Self {
+        let mut launched = self.clone();
+        for step in launched.checks.iter_mut().flat_map(|it| &mut it.steps).flatten() {
+            let next = numbered(kind, phases).find(|(_, phase)| *phase >= (*step).min(100));
+            *step = next.map_or(*step, |(number, _)| number);
+        }
+        launched
+    }
+
+    /// What the checks will do in each phase.
+    pub fn forecast(&self, kind: ServiceKind, phases: &[u8], replicas: u32) -> Vec<Forecast> {
+        let spec = self.in_phases(kind, phases).spec().to_engine();
+        spec.map(|spec| forecast_phases(&spec, kind, phases, replicas)).unwrap_or_default()
+    }
+
     /// As a RolloutCheck has it.
     pub fn manifest(&self) -> Value {
         without_nulls(json!(self))
@@ -80,6 +112,29 @@ impl StageCheck {
     pub fn spec(&self) -> RolloutCheckSpec {
         serde_json::from_value(self.manifest()).expect("both have the same fields")
     }
+}
+
+/// What a rendered RolloutCheck will do in each phase.
+pub fn forecast_phases(
+    spec: &Spec,
+    kind: ServiceKind,
+    phases: &[u8],
+    replicas: u32,
+) -> Vec<Forecast> {
+    let shape = |(number, phase)| {
+        // Both kinds keep one of several Pods back until 100%.
+        let updated = IntOrPercent::Percent(phase).of_deployment(replicas);
+        StepShape { number, updated, stable: replicas - updated, routing: None }
+    };
+    forecast(spec, &Vec::from_iter(numbered(kind, phases).map(shape)), &[])
+}
+
+/// The number of each phase's step, and its percentage.
+fn numbered(kind: ServiceKind, phases: &[u8]) -> impl Iterator<Item = (u32, u32)> {
+    (1..).zip(phases.iter().copied().map(u32::from)).map(move |(index, phase)| match kind {
+        ServiceKind::Deployment => (index, phase),
+        ServiceKind::StatefulSet => (phase, phase),
+    })
 }
 
 /// Reports the errors or the warnings of the `orchestration` at `path`.
@@ -94,7 +149,10 @@ pub(crate) fn report(of: &Orchestration, severity: Severity, path: &str, out: &m
         }
         return;
     };
-    for finding in check.spec().findings().iter().filter(|it| it.severity == severity) {
+    let mut findings = check.spec().findings();
+    let phases = Vec::from_iter(of.phases.iter().copied().map(u32::from));
+    findings.extend(check.spec().step_findings("the stage", "phase", &phases));
+    for finding in findings.iter().filter(|it| it.severity == severity) {
         add(finding, path, out);
     }
 }

@@ -26,7 +26,7 @@ use serde_json::Value;
 
 use suggest::{nearest, suggest};
 
-pub use check::{OnFailure, Promotion, StageCheck};
+pub use check::{OnFailure, Promotion, StageCheck, forecast_phases};
 pub use origin::{clean_origins, without_credentials};
 pub use pod::PodSpecs;
 pub use render::{

@@ -263,7 +263,8 @@ impl Renderer<'_> {
     }
 
     fn check(&self) -> Option<Value> {
-        let spec = self.stage.orchestration.check.as_ref()?.manifest();
+        let check = self.stage.orchestration.check.as_ref()?;
+        let spec = check.in_phases(self.service.kind, self.input.phases).manifest();
         let (version, metadata) = (checks::API_VERSION, self.owned_metadata());
         Some(
             json!({"apiVersion": version, "kind": checks::KIND, "metadata": metadata, "spec": spec}),

@@ -101,7 +101,7 @@ impl Sighting {
         let path = format!("{}/{name}", resource::rollout_checks(&session.namespace));
         let title = format!("rolloutcheck {}/{name}", session.namespace);
         let Some(object) = session.find(&path, &title).await? else { return Ok(Vec::new()) };
-        Ok(decoded::<RolloutCheck>(&object, "rolloutcheck")?.spec.checks)
+        Ok(decoded::<RolloutCheck>(&object, "rolloutcheck")?.spec.expanded_checks())
     }
 
     /// A hash of all that the decision to take this action rests on. Counts, messages and times are

@@ -3,11 +3,15 @@
 use std::collections::BTreeMap;
 
 mod convert;
+mod fields;
+mod preset;
 mod report;
 mod schema;
 mod spec;
+mod steps;
 mod validate;
 
+pub use preset::preset_names;
 pub use report::{CheckReport, LookReport};
 pub use spec::{CheckSpec, FIELDS, OnNoData, RolloutCheck, RolloutCheckSpec, Worse};
 pub(crate) use validate::impossible_waiver;

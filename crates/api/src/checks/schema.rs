@@ -33,3 +33,19 @@ pub(super) fn worse(_: &mut SchemaGenerator) -> Schema {
 pub(super) fn on_no_data(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "type": "string", "enum": ["Hold", "Skip"] })
 }
+
+pub(super) fn range(_: &mut SchemaGenerator) -> Schema {
+    json_schema!({ "type": "integer", "format": "int32", "minimum": 1 })
+}
+
+pub(super) fn preset(_: &mut SchemaGenerator) -> Schema {
+    json_schema!({ "type": "string", "enum": super::preset_names() })
+}
+
+pub(super) fn steps(_: &mut SchemaGenerator) -> Schema {
+    json_schema!({ "type": "array", "items": { "type": "integer", "format": "int32", "minimum": 1 } })
+}
+
+pub(super) fn flag(_: &mut SchemaGenerator) -> Schema {
+    json_schema!({ "type": "boolean" })
+}

@@ -7,9 +7,11 @@ use serde::{Deserialize, Serialize};
 use super::schema;
 
 /// The fields of more than one word. Findings name them in backticks, for formats that spell them otherwise.
-pub const FIELDS: [&str; 7] = [
+pub const FIELDS: [&str; 9] = [
     "durationSeconds",
     "warmUpSeconds",
+    "rangeSeconds",
+    "followsLoad",
     "podLabel",
     "namespaceLabel",
     "dividedBy",
@@ -50,6 +52,11 @@ pub struct RolloutCheckSpec {
     #[schemars(schema_with = "schema::warm_up")]
     pub warm_up_seconds: Option<u32>,
 
+    /// The range of the presets' rates, by default 120. It must hold two scrapes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "schema::range")]
+    pub range_seconds: Option<u32>,
+
     /// The metrics' label for a Pod's name, by default pod.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::text")]
@@ -61,12 +68,17 @@ pub struct RolloutCheckSpec {
     pub namespace_label: Option<String>,
 }
 
-/// One query or URL.
+/// One preset, query or URL.
 #[derive(JsonSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct CheckSpec {
     /// A DNS label that no other check here has.
     pub name: String,
+
+    /// Instead of a query: a built-in one, with its own rule unless the check has a tolerance, max or min.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "schema::preset")]
+    pub preset: Option<String>,
 
     /// PromQL with one series for each Pod. $pods stands for the matchers of the namespace and the Pods;
     /// $namespace, $name and $revision describe the workload. Without $pods: one series, and max or min.
@@ -108,6 +120,27 @@ pub struct CheckSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::number")]
     pub min: Option<f64>,
+
+    /// The steps that it applies to, by default all: a Rollout's indexes from 1, or a StatefulsetRollout's
+    /// percents.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "schema::steps")]
+    pub steps: Option<Vec<u32>>,
+
+    /// Replaces the spec's podLabel for this check.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "schema::text")]
+    pub pod_label: Option<String>,
+
+    /// Replaces the spec's namespaceLabel for this check.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "schema::text")]
+    pub namespace_label: Option<String>,
+
+    /// Whether the value grows with a Pod's requests, as CPU does. By default that is read from the query.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "schema::flag")]
+    pub follows_load: Option<bool>,
 
     /// What too few samples mean: Hold (the default) waits for more, and Skip lets the step end.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -71,6 +71,7 @@ fn a_mistake_in_a_check_has_its_line_and_the_keys_of_the_file() {
         ("Automatic", "automatic", 9, "Write \"Automatic\"."),
         ("RollBack", "Rollback", 10, "Write \"RollBack\"."),
         ("Skip", "Pass", 21, "Hold"),
+        ("query: sum(queue_length)", "preset: restart", 19, "restarts"),
         ("300", "305", 12, "duration_seconds"),
         ("0.005", "0.5%", 17, "must be a number"),
         ("errors_total{$pods}", "errors_total{$pods,$pod}", 15, "$pod"),
@@ -113,4 +114,33 @@ fn comparisons_alone_are_a_warning() {
 fn the_file_in_the_guide_is_valid() {
     let text = GUIDE.split("```yaml\n").nth(1).unwrap().split("```").next().unwrap();
     assert_eq!(warnings(&parse(text).unwrap(), text), []);
+}
+
+#[test]
+fn steps_are_phases_whatever_the_kind_and_none_is_lost() {
+    let check = json!({"checks": [{"name": "cpu", "preset": "cpu", "steps": [25, 100]}]});
+    let check: crate::StageCheck = serde_json::from_value(check).unwrap();
+    for (kind, phases, steps) in [
+        (crate::ServiceKind::StatefulSet, [10, 25, 100], [25, 100]),
+        (crate::ServiceKind::Deployment, [10, 25, 100], [2, 3]),
+        (crate::ServiceKind::StatefulSet, [10, 50, 100], [50, 100]),
+    ] {
+        assert_eq!(check.in_phases(kind, &phases).manifest()["checks"][0]["steps"], json!(steps));
+        let seconds = |replicas| {
+            Vec::from_iter(
+                check.forecast(kind, &phases, replicas).iter().map(|it| it.time.as_secs()),
+            )
+        };
+        assert_eq!([seconds(4), seconds(1)], [[0, 780, 0], [0, 780, 780]]);
+    }
+    let text = CHECKED.replace("on_no_data: Skip", "steps: [2]");
+    let found = warnings(&parse(&text).unwrap(), &text);
+    assert!(
+        found.iter().any(|it| it.to_string().contains("has 2, which is no phase")),
+        "{found:?}"
+    );
+    assert_eq!(
+        all_objects(&text)["web prod east"]["check"]["spec"]["checks"][1]["steps"],
+        json!([1])
+    );
 }

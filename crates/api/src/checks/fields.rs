@@ -1,0 +1,232 @@
+//! The rules for the fields of one check.
+
+use std::num::IntErrorKind;
+
+use engine::analysis::{PODS, Spec, VARIABLES, variables_in};
+
+use super::preset::Preset;
+use super::schema::LONGEST_TEXT;
+use super::{CheckSpec, Worse, preset_names};
+use crate::finding::{Finding, Severity};
+use crate::update_rules::label::is_dns_label;
+use crate::update_rules::quoted;
+
+pub(super) const NAME_RULE: &str = "lower-case letters, digits and inner dashes";
+
+/// Collects the findings about the fields of one object.
+pub(super) struct Fields<'a> {
+    pub(super) path: String,
+    pub(super) findings: &'a mut Vec<Finding>,
+}
+
+impl Fields<'_> {
+    pub(super) fn error(&mut self, field: &str, message: impl Into<String>) {
+        self.add(Severity::Error, field, message.into());
+    }
+
+    pub(super) fn add(&mut self, severity: Severity, field: &str, message: String) {
+        let path =
+            if field.is_empty() { self.path.clone() } else { format!("{}.{field}", self.path) };
+        self.findings.push(Finding { severity, ..Finding::error(path, message) });
+    }
+
+    /// `podLabel` and `namespaceLabel`, which replace those of `outer`.
+    pub(super) fn labels(&mut self, pod: Option<&str>, namespace: Option<&str>, outer: &Spec) {
+        for (field, label) in [("podLabel", pod), ("namespaceLabel", namespace)] {
+            label.iter().for_each(|label| self.label(field, label));
+        }
+        if pod.or(namespace).is_some()
+            && pod.unwrap_or(&outer.pod_label) == namespace.unwrap_or(&outer.namespace_label)
+        {
+            let message = "is the same as `namespaceLabel`; name the label of the Pod's name";
+            self.error("podLabel", message);
+        }
+    }
+
+    /// Labels are written into queries without quotes.
+    fn label(&mut self, field: &str, label: &str) {
+        let is_name = label.starts_with(|c: char| !c.is_ascii_digit())
+            && label.len() <= LONGEST_TEXT
+            && label.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
+        if !is_name {
+            let rule = "use letters, digits and \"_\", and begin with no digit";
+            self.error(field, format!("{} is no label name of Prometheus; {rule}", quoted(label)));
+        }
+    }
+
+    pub(super) fn name(&mut self, check: &CheckSpec, earlier: &[CheckSpec]) {
+        let name = quoted(&check.name);
+        if !is_dns_label(&check.name) {
+            self.error("name", format!("{name} is no DNS label; use up to 63 {NAME_RULE}"));
+        } else if earlier.iter().any(|other| other.name == check.name) {
+            self.error("name", format!("{name} is an earlier check's name; choose another"));
+        }
+    }
+
+    pub(super) fn check(&mut self, check: &CheckSpec) {
+        let texts =
+            [("query", &check.query), ("dividedBy", &check.divided_by), ("url", &check.url)];
+        for (field, text) in texts {
+            text.iter().for_each(|text| self.text(field, text));
+        }
+        for (field, value) in numbers(check) {
+            match value {
+                Some(value) if !value.is_finite() => self.error(field, "must be a finite number"),
+                Some(value) if value < 0.0 && field.starts_with("tolerance") => {
+                    self.error(field, format!("is {value}, but must be 0 or more"));
+                }
+                _ => {}
+            }
+        }
+        for (index, step) in check.steps.iter().flatten().enumerate() {
+            if !i32::try_from(*step).is_ok_and(i32::is_positive) {
+                let message = format!("is {step}, but must be from 1 to {}", i32::MAX);
+                self.error(&format!("steps[{index}]"), message);
+            }
+        }
+        if let Some(preset) = &check.preset {
+            return self.preset(check, preset);
+        }
+        match (&check.query, &check.url) {
+            (Some(_), Some(_)) => self.error("url", "cannot go with `query`; make them two checks"),
+            (None, None) => self.error("", "needs a `preset`, a `query` or a `url`"),
+            (Some(query), None) => self.query(check, query),
+            (None, Some(url)) => self.url(check, url.trim()),
+        }
+    }
+
+    fn text(&mut self, field: &str, text: &str) {
+        let length = text.chars().count();
+        if text.trim().is_empty() {
+            self.error(field, "is empty");
+        } else if length > LONGEST_TEXT {
+            let message = format!("has {length} characters, at most {LONGEST_TEXT} are allowed");
+            self.error(field, message);
+        } else if let Some(name) = variables_in(text).find(|name| !VARIABLES.contains(name)) {
+            let known = VARIABLES.map(|name| format!("${name}")).join(", ");
+            let name = quoted(&format!("${name}"));
+            self.error(field, format!("has the unknown variable {name}; there are {known}"));
+        } else if let Some(name) = VARIABLES.iter().find(|it| text.contains(&format!("${{{it}}}")))
+        {
+            let message = format!("has ${{{name}}}, which Sluice does not replace; write ${name}");
+            self.add(Severity::Warning, field, message);
+        } else if ["\"$pods", "'$pods"].iter().any(|it| text.contains(it)) {
+            let message =
+                "has $pods in quotes, but it stands for whole label matchers; write metric{$pods}";
+            self.add(Severity::Warning, field, message.to_owned());
+        }
+    }
+
+    fn preset(&mut self, check: &CheckSpec, preset: &str) {
+        if Preset::named(preset).is_none() {
+            let known = preset_names().join(", ");
+            self.error("preset", format!("is {}, but must be one of {known}", quoted(preset)));
+        }
+        let others = [
+            ("query", check.query.is_some()),
+            ("dividedBy", check.divided_by.is_some()),
+            ("url", check.url.is_some()),
+            ("worse", check.worse.is_some()),
+        ];
+        for (field, _) in others.into_iter().filter(|(_, is_set)| *is_set) {
+            self.error(
+                field,
+                "cannot go with `preset`, which brings its own query; remove one of them",
+            );
+        }
+        self.rule(check);
+    }
+
+    fn rule(&mut self, check: &CheckSpec) {
+        let limit = match (check.max, check.min) {
+            (Some(_), Some(_)) => {
+                return self.error("min", "cannot go with `max`; make them two checks");
+            }
+            (Some(_), None) => Some(("max", Worse::Higher)),
+            (None, Some(_)) => Some(("min", Worse::Lower)),
+            (None, None) => None,
+        };
+        if let Some((limit, worse)) = limit {
+            for (field, _) in numbers(check).into_iter().take(2).filter(|(_, it)| it.is_some()) {
+                let why = "which replaces the comparison; remove one of them";
+                self.error(field, format!("cannot go with `{limit}`, {why}"));
+            }
+            if check.worse.is_some_and(|written| written != worse) {
+                self.error("worse", format!("contradicts `{limit}`; remove it"));
+            }
+        } else if check.tolerance.is_some() && check.tolerance_percent.is_some() {
+            self.error("tolerance", "cannot go with `tolerancePercent`; remove one of them");
+        }
+    }
+
+    fn query(&mut self, check: &CheckSpec, query: &str) {
+        self.rule(check);
+        let path = format!("{}.query", self.path);
+        let is_error = |it: &Finding| it.path == path && it.severity == Severity::Error;
+        let has_error = self.findings.iter().any(is_error);
+        match (has_pods(query), check.divided_by.as_deref().map(has_pods)) {
+            _ if has_error => {}
+            (false, _) if check.max.or(check.min).is_none() => self.error(
+                "query",
+                "has no $pods, so there are no Pods to compare; put $pods among its label matchers, \
+                 or set `max` or `min`",
+            ),
+            (false, Some(true)) => {
+                self.error("dividedBy", "has $pods, but `query` has not; use it in both or neither");
+            }
+            (true, Some(false)) => {
+                let message = "has no $pods, but must give a series for each Pod as `query` does; \
+                               put $pods among its label matchers";
+                self.add(Severity::Warning, "dividedBy", message.to_owned());
+            }
+            _ => {}
+        }
+    }
+
+    fn url(&mut self, check: &CheckSpec, url: &str) {
+        let others = [
+            ("dividedBy", check.divided_by.is_some()),
+            ("worse", check.worse.is_some()),
+            ("podLabel", check.pod_label.is_some()),
+            ("namespaceLabel", check.namespace_label.is_some()),
+            ("followsLoad", check.follows_load.is_some()),
+        ];
+        let numbers = numbers(check).map(|(field, value)| (field, value.is_some()));
+        for (field, _) in others.into_iter().chain(numbers).filter(|(_, is_set)| *is_set) {
+            self.error(field, "cannot go with `url`, which is judged by its status; remove it");
+        }
+        let rest = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://"));
+        let problem = match rest.and_then(|rest| rest.split(['/', '?', '#']).next()) {
+            _ if url.is_empty() => return,
+            None => "must begin with https:// or http://",
+            Some(host) if host.is_empty() || host.starts_with(':') => "has no host",
+            Some(host) if host.contains('@') => {
+                "holds credentials, which are never sent; remove them"
+            }
+            Some(host) if has_bad_port(host) => "has a port above 65535",
+            Some(_) if url.contains(char::is_whitespace) => "has a space in it; write %20",
+            Some(_) if has_pods(url) => "has $pods, which only a query can use; remove it",
+            Some(_) => return,
+        };
+        self.error("url", problem);
+    }
+}
+
+/// The tolerances, then the limits.
+fn numbers(check: &CheckSpec) -> [(&'static str, Option<f64>); 4] {
+    [
+        ("tolerancePercent", check.tolerance_percent),
+        ("tolerance", check.tolerance),
+        ("max", check.max),
+        ("min", check.min),
+    ]
+}
+
+fn has_bad_port(host: &str) -> bool {
+    let port = host.rsplit_once(':').map(|(_, port)| port.parse::<u16>());
+    matches!(port, Some(Err(error)) if *error.kind() == IntErrorKind::PosOverflow)
+}
+
+fn has_pods(text: &str) -> bool {
+    variables_in(text).any(|name| name == PODS)
+}

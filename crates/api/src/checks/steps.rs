@@ -1,0 +1,35 @@
+//! Holds the checks' `steps` against those of a rollout.
+
+use super::RolloutCheckSpec;
+use crate::finding::Finding;
+
+impl RolloutCheckSpec {
+    /// Warns of `steps` that `owner` lacks, and of its own that no check applies to. `word` is its word for one.
+    pub fn step_findings(&self, owner: &str, word: &str, steps: &[u32]) -> Vec<Finding> {
+        let checks = self.with_defaults().checks;
+        let mut findings = Vec::new();
+        for (index, check) in checks.iter().enumerate() {
+            if let Some(lacking) = check.steps.iter().find(|it| !steps.contains(it)) {
+                let message = format!(
+                    "has {lacking}, which is no {word} of {owner}; choose from {}",
+                    list(steps)
+                );
+                findings.push(Finding::warning(format!("spec.checks[{index}].steps"), message));
+            }
+        }
+        let mut unchecked = steps.to_vec();
+        unchecked.retain(|step| !checks.iter().any(|it| it.applies_to(*step)));
+        if !unchecked.is_empty() {
+            let message = format!(
+                "has none for {word} {} of {owner}; extend the `steps` of a check, or add one without",
+                list(&unchecked)
+            );
+            findings.push(Finding::warning("spec.checks", message));
+        }
+        findings
+    }
+}
+
+fn list(steps: &[u32]) -> String {
+    Vec::from_iter(steps.iter().map(u32::to_string)).join(", ")
+}
