@@ -17,7 +17,7 @@ use crate::cached::check::CachedCheck;
 use crate::cached::meta::Meta;
 use crate::caches::Caches;
 use crate::key::Key;
-use crate::subject::Subject;
+use crate::subject::{Front, Subject};
 use crate::table::Table;
 use crate::watch::{WatchUpdate, watch};
 
@@ -79,6 +79,17 @@ impl RolloutChecks {
 }
 
 impl Caches {
+    /// The cluster's name in a rollout's annotation.
+    pub fn cluster_name(&self, subject: &Subject) -> Option<String> {
+        let stores = self.lock();
+        let meta = match subject.front {
+            Front::StatefulsetRollout => &stores.statefulset_rollouts.get(&subject.key)?.meta,
+            Front::Rollout => &stores.rollouts.get(&subject.key)?.meta,
+            Front::BatchRelease => return None,
+        };
+        meta.annotations.get(api::checks::CLUSTER_ANNOTATION).cloned()
+    }
+
     /// Watches the RolloutChecks whenever a rollout has the annotation. Runs until dropped.
     pub fn watch_checks(
         self: &Arc<Self>,

@@ -126,6 +126,9 @@ impl Looker<'_> {
                     namespace: &workload.namespace,
                     name: &workload.name,
                     revision: &watch.revision,
+                    pod_revision: &watch.pod_revision,
+                    cluster: &triggers.caches.cluster_name(&self.subject).unwrap_or_default(),
+                    cluster_label: None,
                 };
                 let question = Question { spec: &spec, step: &step, variables, at, calls };
                 let answers = self.sources.answers(question, &mut self.history).await;

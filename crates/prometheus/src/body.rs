@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use engine::analysis::{Answer, Series};
+use engine::analysis::{Answer, Parts, Series};
 use jiff::Timestamp;
 use serde::Deserialize;
 use serde_json::json;
@@ -22,6 +22,8 @@ struct Body {
     error_type: Option<String>,
     error: Option<String>,
     warnings: Option<Vec<String>>,
+    /// VictoriaMetrics could not reach all of its storage.
+    is_partial: Option<bool>,
 }
 
 #[derive(Deserialize)]
@@ -56,21 +58,33 @@ pub(crate) fn parse_without(body: &[u8], secrets: &Secrets) -> Result<Answer, No
     })?;
     let line = |text: String| secrets.excerpt(&text);
     match (body.status.as_str(), body.data) {
+        ("success", _) if body.is_partial == Some(true) => Ok(Answer::Unreachable(
+            "the answer is partial (isPartial); check the server's storage nodes".to_owned(),
+        )),
         ("success", Some(data)) if data.result_type == "matrix" => {
             let series = data.result.into_iter().flatten().map(RawSeries::read);
             let warnings = body.warnings.into_iter().flatten().map(line).collect();
-            Ok(Answer::Series { series: series.collect::<Result<_, _>>()?, warnings })
+            let series = series.collect::<Result<_, _>>()?;
+            Ok(Answer::Series { series, parts: Parts::default(), warnings })
         }
         ("success", _) => Err(NotAnAnswer("data.resultType is not \"matrix\"".to_owned())),
         ("error", _) => {
-            let words = body.error.map_or_else(|| "it gives no reason".to_owned(), line);
+            let words = secrets.excerpt(body.error.as_deref().map_or("it gives no reason", cause));
             Ok(match body.error_type.as_deref() {
-                Some("bad_data" | "execution") => Answer::BadQuery(words),
+                // VictoriaMetrics gives the status code.
+                Some("bad_data" | "execution" | "400" | "422") => Answer::BadQuery(words),
                 _ => Answer::Unreachable(words),
             })
         }
         _ => Err(NotAnAnswer("status is neither \"success\" nor \"error\"".to_owned())),
     }
+}
+
+/// VictoriaMetrics first repeats the query, which would fill the whole excerpt.
+fn cause(error: &str) -> &str {
+    let rest =
+        error.split_once(" on the time range (").and_then(|(_, rest)| rest.split_once("): "));
+    rest.map_or(error, |(_, cause)| cause)
 }
 
 impl RawSeries {
@@ -85,11 +99,11 @@ impl RawSeries {
     }
 }
 
-/// A body that [`parse`] reads as `answer`. `None` for the answers that no query gives.
+/// A body that [`parse`] reads as `answer` without its parts. `None` for the answers that no query gives.
 pub fn render(answer: &Answer) -> Option<String> {
     let error = |kind, words| json!({"status": "error", "errorType": kind, "error": words});
     let body = match answer {
-        Answer::Series { series, warnings } => {
+        Answer::Series { series, warnings, .. } => {
             let point = |(at, value): &(Timestamp, f64)| {
                 json!([at.as_millisecond() as f64 / 1000.0, value.to_string()])
             };
@@ -114,7 +128,7 @@ mod tests {
         let body = br#"{"status": "success", "warnings": ["partial\nresponse"], "data": {"resultType": "matrix",
             "result": [{"metric": {"pod": "a"}, "values": [[60, "1.5e3"], [120.25, "NaN"], [180, "+Inf"]]},
                        {"metric": {}, "histograms": []}]}}"#;
-        let Ok(Answer::Series { series, warnings }) = parse(body) else { panic!() };
+        let Ok(Answer::Series { series, warnings, .. }) = parse(body) else { panic!() };
         let points =
             series[0].points.iter().map(|(at, it)| format!("{} {it}", at.as_millisecond()));
         assert_eq!(Vec::from_iter(points), ["60000 1500", "120250 NaN", "180000 inf"]);
@@ -128,10 +142,10 @@ mod tests {
             let body = json!({"status": "error", "errorType": kind, "error": "why"});
             parse(body.to_string().as_bytes()).unwrap()
         };
-        for kind in ["bad_data", "execution"] {
+        for kind in ["bad_data", "execution", "400", "422"] {
             assert_eq!(error(kind), Answer::BadQuery("why".into()));
         }
-        for kind in ["timeout", "canceled", "internal", "unavailable"] {
+        for kind in ["timeout", "canceled", "internal", "unavailable", "503"] {
             assert_eq!(error(kind), Answer::Unreachable("why".into()));
         }
     }
@@ -165,7 +179,8 @@ mod tests {
                 };
                 series.push(Series { labels, points: (0..5).filter_map(&mut point).collect() });
             }
-            let answer = Answer::Series { series, warnings: vec!["slow".into()] };
+            let answer =
+                Answer::Series { series, parts: Parts::default(), warnings: vec!["slow".into()] };
             let mut body = render(&answer).unwrap().into_bytes();
             assert_eq!(parse(&body), Ok(answer), "seed {seed}");
             let at = rng.usize(..body.len());

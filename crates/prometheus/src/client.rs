@@ -2,6 +2,7 @@
 
 use std::str::FromStr;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
@@ -21,6 +22,8 @@ pub(crate) const TIMEOUT: Duration = Duration::from_secs(15);
 const LARGEST_ANSWER: usize = 4 << 20;
 /// Prometheus runs 20 queries at once by default, and others need it too.
 const CONCURRENCY: usize = 8;
+/// Unless this parameter is false, Thanos leaves out the stores that are down. Google's service refuses it.
+const PARTIAL_RESPONSE: &str = "partial_response";
 
 /// A Prometheus, or a server with its API. Clones share their connections.
 #[derive(Clone, Debug)]
@@ -28,6 +31,8 @@ pub struct Prometheus {
     client: Client,
     endpoint: Url,
     permits: Arc<Semaphore>,
+    /// Whether the server refuses parameters that Prometheus does not have.
+    is_strict: Arc<AtomicBool>,
     /// Read again for each request.
     pub credentials: Option<Credentials>,
     /// Sent with each request.
@@ -48,7 +53,7 @@ pub enum Credentials {
 pub struct Header(HeaderName, HeaderValue);
 
 /// The sample times of a query.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Range {
     /// The first.
     pub start: Timestamp,
@@ -68,6 +73,7 @@ impl Prometheus {
             client: client.limited_to(LARGEST_ANSWER),
             endpoint: address,
             permits: Arc::new(Semaphore::new(CONCURRENCY)),
+            is_strict: Arc::default(),
             credentials: None,
             headers: Vec::new(),
         }
@@ -76,19 +82,30 @@ impl Prometheus {
     /// Sends one query, for a rollout in `namespace`.
     pub async fn query_range(&self, namespace: &str, query: &str, range: Range) -> Answer {
         let _permit = self.permits.acquire().await;
-        self.send(namespace, query, range).await.unwrap_or_else(Answer::Unreachable)
+        self.ask(namespace, query, range).await.unwrap_or_else(Answer::Unreachable)
     }
 
-    async fn send(&self, namespace: &str, query: &str, range: Range) -> Result<Answer, String> {
+    async fn ask(&self, namespace: &str, query: &str, range: Range) -> Result<Answer, String> {
         // A form, because the names of 200 Pods are too long for the URLs of some proxies.
         let form = form_urlencoded::Serializer::new(String::new())
             .append_pair("query", query)
             .append_pair("start", &range.start.as_second().to_string())
             .append_pair("end", &range.end.as_second().to_string())
             .append_pair("step", &range.step.as_secs().to_string())
-            // Thanos would otherwise leave out the stores that are down.
-            .append_pair("partial_response", "false")
             .finish();
+        if !self.is_strict.load(Ordering::Relaxed) {
+            let reply = self.send(namespace, format!("{form}&{PARTIAL_RESPONSE}=false")).await?;
+            if !reply.refuses(PARTIAL_RESPONSE) {
+                return reply.read();
+            }
+        }
+        let reply = self.send(namespace, form).await?;
+        // Only a success shows that the parameter was at fault, and not a query with that word in it.
+        self.is_strict.fetch_or(reply.status.is_success(), Ordering::Relaxed);
+        reply.read()
+    }
+
+    async fn send(&self, namespace: &str, form: String) -> Result<Reply, String> {
         let mut request = Request::post(self.endpoint.as_str())
             .header(CONTENT_TYPE, "application/x-www-form-urlencoded");
         for header in &self.headers {
@@ -105,15 +122,35 @@ impl Prometheus {
             }
             _ => error.to_string(),
         })?;
-        let (status, body) = (response.status(), response.body());
-        match parse_without(body, &secrets) {
+        Ok(Reply { status: response.status(), body: response.into_body().into(), secrets })
+    }
+}
+
+/// A response, and the secrets of its request.
+struct Reply {
+    status: StatusCode,
+    body: Vec<u8>,
+    secrets: Secrets,
+}
+
+impl Reply {
+    fn refuses(&self, parameter: &str) -> bool {
+        self.status == StatusCode::BAD_REQUEST
+            && String::from_utf8_lossy(&self.body).contains(parameter)
+    }
+
+    fn read(self) -> Result<Answer, String> {
+        let Self { status, body, secrets } = self;
+        let words = match parse_without(&body, &secrets) {
             answer if status.is_success() => {
-                answer.map_err(|error| format!("{error}; check --prometheus-url"))
+                return answer.map_err(|error| format!("{error}; check --prometheus-url"));
             }
-            Ok(answer @ Answer::BadQuery(_)) => Ok(answer),
-            Ok(Answer::Unreachable(words)) => Err(refusal(status, &words)),
-            _ => Err(refusal(status, &secrets.excerpt(&String::from_utf8_lossy(body)))),
-        }
+            Ok(answer @ Answer::BadQuery(_)) => return Ok(answer),
+            Ok(Answer::Unreachable(words)) => words,
+            _ => secrets.excerpt(&String::from_utf8_lossy(&body)),
+        };
+        let why = refusal(status, &words);
+        if matches!(status.as_u16(), 400 | 422) { Ok(Answer::BadQuery(why)) } else { Err(why) }
     }
 }
 

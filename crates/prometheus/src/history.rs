@@ -17,6 +17,14 @@ pub struct History {
 /// The history of one check.
 #[derive(Debug, Default)]
 pub(crate) struct CheckHistory {
+    pub(crate) value: QueryHistory,
+    pub(crate) denominator: QueryHistory,
+    pub(crate) unlabelled: QueryHistory,
+}
+
+/// The history of one query.
+#[derive(Debug, Default)]
+pub(crate) struct QueryHistory {
     /// The query, expanded for no Pod in particular, and its times.
     of: Option<(Vec<String>, Range)>,
     /// The Pods that were asked for, also those without samples.
@@ -24,7 +32,7 @@ pub(crate) struct CheckHistory {
     samples: Samples,
 }
 
-impl CheckHistory {
+impl QueryHistory {
     /// Those of `pods` that have yet to be asked for. Another query or range starts afresh.
     pub(crate) fn missing(&mut self, query: Vec<String>, range: Range, pods: &[Pod]) -> Vec<Pod> {
         let of = Some((query, range));
@@ -57,10 +65,10 @@ pub(crate) struct Samples {
 impl Samples {
     /// The samples of an answer, or else the answer.
     pub(crate) fn of(answer: Answer) -> Result<Self, Answer> {
-        let Answer::Series { series, warnings } = answer else { return Err(answer) };
+        let Answer::Series { series, parts, warnings } = answer else { return Err(answer) };
         // Merged, a series that comes twice would hide one of its values. The analysis refuses it.
         if BTreeSet::from_iter(series.iter().map(|it| &it.labels)).len() < series.len() {
-            return Err(Answer::Series { series, warnings });
+            return Err(Answer::Series { series, parts, warnings });
         }
         let series =
             series.into_iter().map(|it| (it.labels, it.points.into_iter().collect())).collect();
@@ -84,16 +92,18 @@ impl Samples {
         part
     }
 
-    pub(crate) fn into_answer(self) -> Answer {
+    /// The series. Their warnings are added to `warnings`.
+    pub(crate) fn into_series(self, warnings: &mut BTreeSet<String>) -> Vec<Series> {
+        warnings.extend(self.warnings);
         let series = self.series.into_iter();
-        let series =
-            series.map(|(labels, points)| Series { labels, points: Vec::from_iter(points) });
-        Answer::Series { series: series.collect(), warnings: self.warnings.into_iter().collect() }
+        series.map(|(labels, points)| Series { labels, points: Vec::from_iter(points) }).collect()
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use engine::analysis::Parts;
+
     use super::*;
 
     #[test]
@@ -101,8 +111,11 @@ mod tests {
         let labels = BTreeMap::from([("pod".to_owned(), "web-0".to_owned())]);
         let series =
             |value| Series { labels: labels.clone(), points: vec![(Timestamp::UNIX_EPOCH, value)] };
-        let answer =
-            Answer::Series { series: vec![series(9.0), series(1.0)], warnings: Vec::new() };
+        let answer = Answer::Series {
+            series: vec![series(9.0), series(1.0)],
+            parts: Parts::default(),
+            warnings: Vec::new(),
+        };
         assert_eq!(Samples::of(answer.clone()).unwrap_err(), answer);
     }
 }

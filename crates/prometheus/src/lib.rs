@@ -3,15 +3,18 @@
 //! [`Sources::answers`] gathers what `engine::analysis` needs for one look, for the operator and for
 //! `sluice check` alike. [`parse`] reads a saved answer.
 
+mod asking;
 mod body;
 mod client;
 mod history;
+mod infinite;
 mod look;
+mod requests;
 mod secrets;
 mod urls;
 
 pub use body::{NotAnAnswer, parse, render};
 pub use client::{Credentials, Header, Prometheus, Range};
 pub use history::History;
-pub use look::{Question, Sources, latest_look, next_look_due};
+pub use look::{Cluster, Question, Sources, latest_look, next_look_due};
 pub use urls::Urls;

@@ -1,19 +1,16 @@
 //! One look: when it is taken, and the answers to all of its checks.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use engine::analysis::{Answer, Check, Pod, Query, Source, Spec, Step, Variables, needs_answer};
-use futures::future::{join_all, try_join, try_join_all};
+use engine::analysis::{Answer, Check, Source, Spec, Step, Variables, needs_answer};
+use futures::future::join_all;
 use jiff::Timestamp;
 
+use crate::asking::Asking;
 use crate::client::{Prometheus, Range};
-use crate::history::{CheckHistory, History, Samples};
+use crate::history::{CheckHistory, History};
+use crate::requests::Requests;
 use crate::urls::{self, Urls};
-
-/// What one check may cost at one look, as long as its window alone needs no more.
-const REQUESTS: usize = 10;
-/// The most sample times of one request. For 200 Pods, that is about half of the largest answer.
-const LONGEST_RANGE: i64 = 300;
 
 /// Where checks get their data. By default there is nowhere, and they are `NotConfigured`.
 #[derive(Clone, Debug, Default)]
@@ -22,6 +19,25 @@ pub struct Sources {
     pub prometheus: Option<Prometheus>,
     /// For checks with a `url`.
     pub urls: Option<Urls>,
+    /// Which of the clusters in their data this is.
+    pub cluster: Cluster,
+}
+
+/// What the flags say of the cluster.
+#[derive(Clone, Debug, Default)]
+pub struct Cluster {
+    /// It takes precedence over a rollout's annotation.
+    pub name: Option<String>,
+    /// The metrics' label for that name.
+    pub label: Option<String>,
+}
+
+impl Cluster {
+    /// A rollout's `variables` in this cluster.
+    pub fn apply<'a>(&'a self, variables: Variables<'a>) -> Variables<'a> {
+        let cluster = self.name.as_deref().unwrap_or(variables.cluster);
+        Variables { cluster, cluster_label: self.label.as_deref(), ..variables }
+    }
 }
 
 /// What a look is taken at.
@@ -52,111 +68,73 @@ pub fn next_look_due(spec: &Spec, at: Timestamp) -> Timestamp {
 impl Sources {
     /// The answers for `engine::analysis::judge`, one for each check.
     pub async fn answers(&self, question: Question<'_>, history: &mut History) -> Vec<Answer> {
-        let checks = &question.spec.checks;
-        history.checks.resize_with(checks.len(), CheckHistory::default);
-        let all = checks.iter().zip(&mut history.checks);
-        let answers = join_all(all.map(|(check, history)| self.answer(question, check, history)));
-        answers.await.into_iter().map(|(Ok(answer) | Err(answer))| answer).collect()
+        let (start, _) = question.spec.window(question.step.started_at, question.at);
+        self.answers_since(start, question, history).await
     }
 
-    async fn answer(
+    /// The same for a window from `start`. A replay needs the samples of all looks.
+    pub async fn answers_since(
         &self,
+        start: Timestamp,
         question: Question<'_>,
-        check: &Check,
-        history: &mut CheckHistory,
-    ) -> Result<Answer, Answer> {
+        history: &mut History,
+    ) -> Vec<Answer> {
+        let Question { spec, at, .. } = question;
+        let variables = &self.cluster.apply(*question.variables);
+        let requests = self.prometheus.as_ref().map(|it| Requests::new(it, variables.namespace));
+        let look = Look {
+            requests,
+            urls: self.urls.as_ref(),
+            question: Question { variables, ..question },
+            // A release's first look can precede its start. It has no window, but shows whether the query works.
+            window: Range { start: start.min(at), end: at, step: spec.interval() },
+        };
+        history.checks.resize_with(spec.checks.len(), CheckHistory::default);
+        let all = spec.checks.iter().zip(&mut history.checks);
+        let answers = join_all(all.map(|(check, history)| look.answer(check, history))).await;
+        answers.into_iter().map(|(Ok(answer) | Err(answer))| answer).collect()
+    }
+}
+
+/// What the checks of one look share.
+struct Look<'a> {
+    requests: Option<Requests<'a>>,
+    urls: Option<&'a Urls>,
+    question: Question<'a>,
+    window: Range,
+}
+
+impl Look<'_> {
+    async fn answer(&self, check: &Check, history: &mut CheckHistory) -> Result<Answer, Answer> {
+        let Self { question, window, .. } = *self;
         if !needs_answer(check, question.step) {
             return Ok(Answer::NotAsked);
         }
         match &check.source {
             Source::Url(url) => {
-                let url = question.variables.url(url);
-                let breach = urls::is_breach(self.urls.as_ref(), &url).await?;
+                self.require_cluster(url)?;
+                let breach = urls::is_breach(self.urls, &question.variables.url(url)).await?;
                 let earlier = question.calls.get(&check.name).into_iter().flatten();
                 let earlier = earlier.filter(|(at, _)| *at < question.at).copied();
                 Ok(Answer::Url { calls: earlier.chain([(question.at, breach)]).collect() })
             }
             Source::Query(query) => {
                 let unset = "there is no Prometheus to ask; set --prometheus-url";
-                let prometheus = self.prometheus.as_ref();
-                let prometheus =
-                    prometheus.ok_or_else(|| Answer::NotConfigured(unset.to_owned()))?;
-                let history = check.is_comparison().then_some(history);
-                Asking { prometheus, question, query }.all(history).await.map(Samples::into_answer)
+                let requests = self.requests.as_ref();
+                let requests = requests.ok_or_else(|| Answer::NotConfigured(unset.to_owned()))?;
+                self.require_cluster(&query.text())?;
+                Asking { requests, question, window, check, query }.answer(history).await
             }
         }
     }
-}
 
-/// The requests of one check.
-struct Asking<'a> {
-    prometheus: &'a Prometheus,
-    question: Question<'a>,
-    query: &'a Query,
-}
-
-impl Asking<'_> {
-    /// The look's window, and the history if one is given.
-    async fn all(&self, history: Option<&mut CheckHistory>) -> Result<Samples, Answer> {
-        let Question { spec, step, at, .. } = self.question;
-        let range = |(start, end)| Range { start, end, step: spec.interval() };
-        // A release's first look can precede its start. It has no window, but shows whether the query works.
-        let window = if at < step.started_at { (at, at) } else { spec.window(step.started_at, at) };
-        let window = range(window);
-        let Some(history) = history.filter(|_| at >= step.started_at) else {
-            return self.samples(&self.queries(&step.pods), window).await;
-        };
-
-        let before = range(spec.history(step.started_at));
-        let anyone = Pod { name: "pod".to_owned(), updated: false, ready_since: None };
-        let missing = history.missing(self.queries(&[anyone]), before, &step.pods);
-        let (earlier, window) = self.both(&missing, before, window).await?;
-        let mut all = history.with(missing, earlier);
-        all.add(window);
-        Ok(all)
-    }
-
-    /// The history of the `missing` Pods, and the window of all. If that would take too many requests, those
-    /// that name a missing Pod ask for both at once, and so for the samples between them too.
-    async fn both(
-        &self,
-        missing: &[Pod],
-        before: Range,
-        window: Range,
-    ) -> Result<(Samples, Samples), Answer> {
-        let pods = &self.question.step.pods;
-        let (of_missing, of_all) = (self.queries(missing), self.queries(pods));
-        let whole = Range { start: before.start, ..window };
-        let length = whole.end.duration_since(whole.start).as_secs() / whole.step.as_secs();
-        if of_missing.len() + of_all.len() <= REQUESTS || length >= LONGEST_RANGE {
-            let earlier = self.samples(&of_missing, before);
-            return try_join(earlier, self.samples(&of_all, window)).await;
+    /// An empty name would select the series that lack the label, or none.
+    fn require_cluster(&self, text: &str) -> Result<(), Answer> {
+        if self.question.variables.lacks_cluster(text) {
+            let unset = "the cluster has no name; set --cluster-name, or the rollout's annotation \
+                         sluice.dev/cluster";
+            return Err(Answer::NotConfigured(unset.to_owned()));
         }
-        let names = BTreeSet::from_iter(missing.iter().map(|pod| &pod.name));
-        let mut pods = pods.clone();
-        pods.sort_by_key(|pod| !names.contains(&pod.name));
-        let queries = self.queries(&pods);
-        let (long, short) = queries.split_at(of_missing.len());
-        let (long, mut recent) =
-            try_join(self.samples(long, whole), self.samples(short, window)).await?;
-        recent.add(long.within(window));
-        Ok((long.within(before), recent))
-    }
-
-    fn queries(&self, pods: &[Pod]) -> Vec<String> {
-        self.question.variables.queries(self.question.spec, &self.query.text(), pods)
-    }
-
-    /// Ends with the first request that fails, so an outage costs a large fleet one timeout.
-    async fn samples(&self, queries: &[String], range: Range) -> Result<Samples, Answer> {
-        let namespace = self.question.variables.namespace;
-        let requests = queries.iter().map(|query| async move {
-            Samples::of(self.prometheus.query_range(namespace, query, range).await)
-        });
-        let mut all = Samples::default();
-        for samples in try_join_all(requests).await? {
-            all.add(samples);
-        }
-        Ok(all)
+        Ok(())
     }
 }

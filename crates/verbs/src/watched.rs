@@ -28,6 +28,8 @@ pub struct Watched {
     stable: Option<String>,
     /// `status.check`, if it is about the current step.
     status: Option<CheckStatus>,
+    /// The cluster's name in the rollout's annotation, or empty.
+    cluster: String,
 }
 
 /// Where a step's times come from.
@@ -66,7 +68,9 @@ impl Watched {
             Front::BatchRelease => return Ok(None),
         };
         let status = status.map(|it| it.to_engine()).filter(CheckStatus::is_open);
-        Ok(workload.map(|workload| Self { workload, stable, status }))
+        let cluster = &found.raw["metadata"]["annotations"][api::checks::CLUSTER_ANNOTATION];
+        let cluster = cluster.as_str().unwrap_or_default().to_owned();
+        Ok(workload.map(|workload| Self { workload, stable, status, cluster }))
     }
 
     /// `deployment shop/web`.
@@ -78,7 +82,9 @@ impl Watched {
     pub fn variables(&self) -> Variables<'_> {
         let WorkloadFacts { namespace, name, update, .. } = &self.workload;
         let revision = self.status.as_ref().map_or(update, |it| &it.watch.revision);
-        Variables { namespace, name, revision }
+        let pod_revision = self.status.as_ref().map_or(update, |it| &it.watch.pod_revision);
+        let cluster = &self.cluster;
+        Variables { namespace, name, revision, pod_revision, cluster, cluster_label: None }
     }
 
     /// The step's verdict, if no look can change it any more.

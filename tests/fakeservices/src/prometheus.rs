@@ -27,7 +27,8 @@ pub struct Sample<'a> {
 }
 
 impl FakePrometheus {
-    /// Answers the queries that mention `metric` with `value`, also for times in the past.
+    /// Answers the queries that mention `metric` with `value`, also for times in the past. The first known metric
+    /// of a query counts, so a numerator stands for its ratio.
     pub fn set(
         &self,
         metric: &str,
@@ -41,6 +42,10 @@ impl FakePrometheus {
     }
 
     fn metric(&self, query: &str) -> Option<Metric> {
+        // Its series have every label, so `code=""` selects none.
+        if query.match_indices(r#"="""#).any(|(at, _)| !query[..at].ends_with('!')) {
+            return None;
+        }
         let metrics = self.0.lock().expect("no holder panics");
         let mut words = query.split(|it: char| !it.is_alphanumeric() && it != '_');
         words.find_map(|word| metrics.get(word).cloned())

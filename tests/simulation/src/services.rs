@@ -25,7 +25,10 @@ pub fn integrations(services: &Services) -> Integrations {
     let url = || services.url.parse().expect("a URL");
     Integrations {
         consul: Some(Consul::new(client.clone(), url())),
-        checks: Sources { prometheus: Some(Prometheus::new(client.clone(), url())), urls: None },
+        checks: Sources {
+            prometheus: Some(Prometheus::new(client.clone(), url())),
+            ..Sources::default()
+        },
         slack: Some(SlackSettings { workspace, cluster: "test".to_owned() }),
         callbacks: Some(Callbacks::to_loopback(client, "test")),
     }

@@ -28,6 +28,8 @@ pub const PLURAL: &str = "rolloutchecks";
 
 /// On a Rollout or StatefulsetRollout: the RolloutCheck of its namespace that judges its steps.
 pub const CHECK_ANNOTATION: &str = "sluice.dev/check";
+/// On the same: the value of `$cluster`, unless the operator has `--cluster-name`.
+pub const CLUSTER_ANNOTATION: &str = "sluice.dev/cluster";
 
 /// The RolloutCheck that a rollout's annotations name. An empty name counts, so that it holds the steps.
 pub fn named(annotations: &BTreeMap<String, String>) -> Option<&str> {

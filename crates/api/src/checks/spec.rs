@@ -81,7 +81,8 @@ pub struct CheckSpec {
     pub preset: Option<String>,
 
     /// PromQL with one series for each Pod. $pods stands for the matchers of the namespace and the Pods;
-    /// $namespace, $name and $revision describe the workload. Without $pods: one series, and max or min.
+    /// $namespace, $name, $revision, $podRevision and $cluster describe the workload. Without $pods: one
+    /// series, and max or min.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::text")]
     pub query: Option<String>,

@@ -130,7 +130,7 @@ fn every_option_renders_and_sets_variables_that_the_operator_reads() {
     let flags = "--set slack.existingSecret=a,callback.existingSecret=b,networkPolicy.enabled=true \
         --set consul.address=consul:8500,consul.existingSecret=c,consul.caSecret=d,caSecret=g \
         --set prometheus.url=p,prometheus.tokenSecret=h,prometheus.caSecret=i,checks.allow[0]=j \
-        --set prometheus.clientCertSecret=k,prometheus.headers.l=m \
+        --set prometheus.clientCertSecret=k,prometheus.headers.l=m,prometheus.clusterLabel=n \
         --set serviceMonitor.enabled=true,serviceMonitor.additionalLabels.release=prometheus \
         --set prometheusRule.enabled=true,dashboard.enabled=true --kube-version 1.33.1-gke.1 \
         --set api.postgres.existingSecret=e,api.replicaCount=2,api.kubeconfigSecret=f";
@@ -190,6 +190,7 @@ fn each_flag_for_checks_has_a_value_and_credentials_are_files() {
     // The values of 0.4.0, as --reuse-values keeps them.
     render(&shell, "--set prometheus=null,checks=null");
     let common = "--set prometheus.url=https://mimir.example,prometheus.caSecret=ca \
+        --set prometheus.clusterLabel=site \
         --set prometheus.clientCertSecret=client,'checks.allow={a.example,b.example:81}' \
         --set-json 'prometheus.headers={\"A\": \"$namespace\", \"B\": 12345678}'";
     for (value, flag, key) in
@@ -202,6 +203,7 @@ fn each_flag_for_checks_has_a_value_and_credentials_are_files() {
         };
         assert_eq!(variable("PROMETHEUS_URL"), "https://mimir.example");
         assert_eq!(variable("PROMETHEUS_HEADER"), "A=$namespace\nB=12345678");
+        assert_eq!(variable("PROMETHEUS_CLUSTER_LABEL"), "site");
         assert_eq!(variable("CHECK_ALLOW"), "a.example,b.example:81");
         let pod = &find(&chart, "Deployment", "sluice")["spec"]["template"]["spec"];
         for (flag, name, key) in [

@@ -22,7 +22,7 @@ pub(crate) struct CallbackFlags {
     #[arg(long, env = "SLUICE_BEDROCK_TOKEN_FILE", value_name = "FILE")]
     bedrock_token_file: Option<String>,
 
-    /// Name of this cluster in callbacks
+    /// Name of this cluster in callbacks, Slack and checks
     #[arg(
         long,
         env = "SLUICE_CLUSTER_NAME",

@@ -2,7 +2,7 @@
 
 use clap::Args;
 use outbound::{Client, Connection, ExtraRoots, Secret};
-use prometheus::{Credentials, Prometheus, Sources, Urls};
+use prometheus::{Cluster, Credentials, Prometheus, Sources, Urls};
 use url::Url;
 
 use crate::Error;
@@ -13,6 +13,7 @@ const BASIC: &str = "--prometheus-basic-auth-file";
 const CA: &str = "--prometheus-ca-file";
 const CERT: &str = "--prometheus-client-cert";
 const KEY: &str = "--prometheus-client-key";
+const CLUSTER_LABEL: &str = "--prometheus-cluster-label";
 
 /// How to reach Prometheus, and which hosts checks may call.
 #[derive(Debug, Clone, Default, Args)]
@@ -38,6 +39,10 @@ pub struct CheckFlags {
         hide_env_values = true
     )]
     prometheus_header: Vec<String>,
+
+    /// Label that tells clusters apart in a shared Prometheus; $pods then selects this cluster by it
+    #[arg(long, env = "SLUICE_PROMETHEUS_CLUSTER_LABEL", value_name = "LABEL")]
+    prometheus_cluster_label: Option<String>,
 
     /// The only certificate authorities to trust for Prometheus, in PEM
     #[arg(long, env = "SLUICE_PROMETHEUS_CA_FILE", value_name = "FILE")]
@@ -70,13 +75,28 @@ impl CheckFlags {
     ///
     /// # Errors
     /// A value is invalid, or a file cannot be read.
-    pub fn sources(&self, roots: &ExtraRoots) -> Result<Sources, Error> {
+    pub fn sources(&self, cluster_name: &str, roots: &ExtraRoots) -> Result<Sources, Error> {
         let allowed = super::allowed_hosts("--check-allow", &self.check_allow)?;
         // A client of its own, which does not show the client certificate.
         let client = (!allowed.is_empty()).then(|| Client::trusting(roots)).transpose();
         let urls = client.map_err(|error| invalid("TLS", error))?.map(|it| Urls::new(it, allowed));
         let prometheus = given(self.prometheus_url.as_ref()).map(|url| self.prometheus(url, roots));
-        Ok(Sources { prometheus: prometheus.transpose()?, urls })
+        let cluster = self.cluster(cluster_name)?;
+        Ok(Sources { prometheus: prometheus.transpose()?, urls, cluster })
+    }
+
+    fn cluster(&self, name: &str) -> Result<Cluster, Error> {
+        let label = given(self.prometheus_cluster_label.as_ref());
+        let is_odd = |label: &&str| {
+            label.starts_with(|c: char| c.is_ascii_digit())
+                || label.contains(|c: char| !c.is_ascii_alphanumeric() && c != '_')
+        };
+        if let Some(label) = label.filter(is_odd) {
+            let remedy = "write one such as k8s_cluster, and give its value in --cluster-name";
+            return Err(invalid(CLUSTER_LABEL, format!("{label:?} is no label's name; {remedy}")));
+        }
+        let name = (!name.is_empty()).then(|| name.to_owned());
+        Ok(Cluster { name, label: label.map(str::to_owned) })
     }
 
     fn prometheus(&self, url: &str, roots: &ExtraRoots) -> Result<Prometheus, Error> {
@@ -152,7 +172,7 @@ mod tests {
     use crate::flags::tests::parsed;
 
     fn sources(arguments: &[&str]) -> Result<Sources, String> {
-        parsed(arguments).checks.sources(&ExtraRoots::default()).map_err(|it| it.to_string())
+        parsed(arguments).checks.sources("", &ExtraRoots::default()).map_err(|it| it.to_string())
     }
 
     #[test]
@@ -163,6 +183,7 @@ mod tests {
             (TOKEN, "no/such", "cannot read"),
             (BASIC, "../../.gitignore", "USER:PASSWORD"),
             ("--prometheus-header", "X-Key: sesame", "NAME=VALUE"),
+            (CLUSTER_LABEL, "cluster=eu", "its value in --cluster-name"),
             (CA, "Cargo.toml", "no PEM certificate"),
             (CERT, "Cargo.toml", KEY),
             (KEY, "Cargo.toml", CERT),

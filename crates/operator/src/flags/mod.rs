@@ -239,7 +239,7 @@ impl Flags {
         })?;
         Ok(controller::Integrations {
             consul: self.consul.consul(|name| std::env::var(name).ok(), &roots)?,
-            checks: self.checks.sources(&roots)?,
+            checks: self.checks.sources(&self.callback.cluster_name, &roots)?,
             callbacks: Some(self.callback.callbacks(&roots)?),
             slack: self.slack.settings(&self.callback.cluster_name, &roots)?,
         })

@@ -1,14 +1,16 @@
 //! Which samples a look asks for, and in how many requests.
 
-use engine::analysis::{Answer, Number, Query, Rule, Source, Spec, Tolerance, Worse};
+use engine::analysis::{
+    Answer, Baseline, Number, Query, Rule, Source, Spec, Tolerance, Variables, Worse,
+};
 use fakeservices::{Outage, Service, Services};
 use outbound::Client;
-use prometheus::{History, Prometheus, Sources, latest_look, next_look_due};
+use prometheus::{Cluster, History, Prometheus, Sources, latest_look, next_look_due};
 
-use crate::{START, ask, spec, time};
+use crate::{START, ask, ask_about, ratio, spec, step, time};
 
 fn query(text: &str, rule: Rule) -> Spec {
-    spec(Source::Query(Query { query: text.to_owned(), divided_by: None, rule }))
+    spec(Source::Query(Query { query: text.to_owned(), rule, ..Query::default() }))
 }
 
 fn comparison(text: &str) -> Spec {
@@ -31,7 +33,11 @@ impl Stage {
         }
         let url = services.url.parse().expect("a URL");
         let prometheus = Some(Prometheus::new(Client::over(services.router()), url));
-        Self { services, sources: Sources { prometheus, urls: None }, history: History::default() }
+        Self {
+            services,
+            sources: Sources { prometheus, ..Sources::default() },
+            history: History::default(),
+        }
     }
 
     /// The answer, and the requests that it took.
@@ -127,4 +133,61 @@ fn looks_are_aligned_and_half_an_interval_late() {
     let spec = Spec::default();
     assert_eq!([629, 630].map(|now| latest_look(&spec, time(now))), [540, 600].map(time));
     assert_eq!(next_look_due(&spec, time(540)), time(630));
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_parts_of_a_ratio_cost_two_requests_for_any_fleet_and_their_history_two_more() {
+    let (mut stage, spec) = (Stage::new(), ratio("cpu{$pods,mode='user'}", "rss{$pods}"));
+    for expect in [10 + 4, 5 + 2] {
+        let (answer, requests) = stage.look(&spec, 1000, START + 1200).await;
+        let Answer::Series { parts, .. } = answer else { panic!("{answer:?}") };
+        let lengths = Vec::from_iter(parts.denominator.unwrap().iter().map(|it| it.points.len()));
+        assert_eq!((lengths, parts.unlabelled, requests), (vec![40; 26], Some(vec![]), expect));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn equal_queries_of_one_look_are_sent_once() {
+    let mut spec = ratio("cpu{$pods}", "rss{$pods}");
+    spec.checks.extend([spec.checks[0].clone(), comparison("rss{$pods}").checks.remove(0)]);
+    assert_eq!(Stage::new().look(&spec, 12, START).await.1, 4);
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_history_of_pods_that_are_gone_is_asked_for_once_none_is_stable() {
+    let (mut stage, spec) = (Stage::new(), ratio("cpu{$pods}", "rss{$pods}"));
+    for (pods, expect) in [(2, false), (1, true)] {
+        let mut step = step(pods);
+        step.baseline = Some(Baseline { pods: vec!["gone".into()], compared: Vec::new() });
+        let answer = ask_about(&stage.sources, &spec, &step, START, &mut stage.history).await;
+        let Answer::Series { series, parts, .. } = answer else { panic!("{answer:?}") };
+        for series in [series, parts.denominator.unwrap()] {
+            let gone = series.iter().find(|it| it.labels["pod"] == "gone");
+            assert_eq!(gone.map(|it| it.points[0].0), expect.then(|| time(START - 1800)));
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_cluster_without_a_name_holds_the_checks_that_need_one() {
+    for (label, spec, is_held) in [
+        (None, comparison("cpu{$pods}"), false),
+        (None, ratio("cpu{$pods}", "rss{$pods,site='$cluster'}"), true),
+        (None, spec(Source::Url("http://$cluster.invalid".into())), true),
+        (Some("site"), comparison("cpu{$pods}"), true),
+        (Some("site"), query("sum(cpu)", Rule::Max(Number::ZERO)), false),
+    ] {
+        let mut stage = Stage::new();
+        stage.sources.cluster.label = label.map(str::to_owned);
+        let (answer, _) = stage.look(&spec, 3, START).await;
+        let held = matches!(&answer, Answer::NotConfigured(why) if why.contains("--cluster-name"));
+        assert_eq!(held, is_held, "{spec:?}");
+    }
+}
+
+#[test]
+fn the_flags_name_for_the_cluster_wins_over_the_annotations() {
+    let annotated = Variables { cluster: "eu", ..Variables::default() };
+    assert_eq!(Cluster::default().apply(annotated).cluster, "eu");
+    assert_eq!(Cluster { name: Some("us".into()), label: None }.apply(annotated).cluster, "us");
 }

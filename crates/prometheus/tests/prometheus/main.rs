@@ -1,12 +1,14 @@
-//! The crate against fakes, in virtual time.
+//! The crate against fakes, in virtual time, and against VictoriaMetrics.
 
 mod looks;
+mod ratios;
 mod requests;
 mod urls;
+mod victoria;
 
 use std::collections::BTreeMap;
 
-use engine::analysis::{Answer, Check, OnNoData, Pod, Source, Spec, Step, Variables};
+use engine::analysis::{Answer, Check, OnNoData, Pod, Query, Source, Spec, Step, Variables};
 use jiff::Timestamp;
 use prometheus::{History, Question, Sources};
 
@@ -19,19 +21,38 @@ fn time(seconds: i64) -> Timestamp {
 
 /// One check named `one`, and a look each minute.
 fn spec(source: Source) -> Spec {
-    let check = Check { name: "one".to_owned(), source, on_no_data: OnNoData::Hold };
+    let check =
+        Check { name: "one".to_owned(), source, on_no_data: OnNoData::Hold, steps: Vec::new() };
     Spec { checks: vec![check], ..Spec::default() }
 }
 
-/// The answer to that check, where `web-0` of so many Pods is updated.
+fn ratio(numerator: &str, denominator: &str) -> Spec {
+    let (query, divided_by) = (numerator.to_owned(), Some(denominator.to_owned()));
+    spec(Source::Query(Query { query, divided_by, ..Query::default() }))
+}
+
+/// `web-0` of so many Pods is updated.
+fn step(pods: u32) -> Step {
+    let ready = Pod { ready_since: Some(time(0)), ..Pod::default() };
+    let pod = |number| Pod { name: format!("web-{number}"), updated: number == 0, ..ready };
+    Step { started_at: time(START), pods: (0..pods).map(pod).collect(), ..Step::default() }
+}
+
 async fn ask(sources: &Sources, spec: &Spec, pods: u32, at: i64, history: &mut History) -> Answer {
-    let ready_since = Some(time(0));
-    let pod = |number| Pod { name: format!("web-{number}"), updated: number == 0, ready_since };
-    let step =
-        Step { started_at: time(START), reached_at: None, pods: (0..pods).map(pod).collect() };
-    let variables = Variables { namespace: "shop", name: "web", revision: "r2" };
+    ask_about(sources, spec, &step(pods), at, history).await
+}
+
+/// The answer to the first check.
+async fn ask_about(
+    sources: &Sources,
+    spec: &Spec,
+    step: &Step,
+    at: i64,
+    history: &mut History,
+) -> Answer {
+    let variables =
+        Variables { namespace: "shop", name: "web", revision: "r2", ..Variables::default() };
     let calls = BTreeMap::from([("one".to_owned(), vec![(time(START), true)])]);
-    let question =
-        Question { spec, step: &step, variables: &variables, at: time(at), calls: &calls };
+    let question = Question { spec, step, variables: &variables, at: time(at), calls: &calls };
     sources.answers(question, history).await.remove(0)
 }

@@ -252,8 +252,10 @@ fn the_breaches_of_a_url_add_up_over_restarts() {
             std::future::ready(StatusCode::PRECONDITION_FAILED)
         }));
         let urls = Some(Urls::new(client, vec!["smoke.invalid".parse().unwrap()]));
-        let integrations =
-            Integrations { checks: Sources { prometheus: None, urls }, ..Integrations::default() };
+        let integrations = Integrations {
+            checks: Sources { urls, ..Sources::default() },
+            ..Integrations::default()
+        };
         let start = |name: &str| {
             let settings = ControllerSettings::default();
             harness.operator_integrated(harness.router(), name, settings, integrations.clone())
@@ -271,5 +273,18 @@ fn the_breaches_of_a_url_add_up_over_restarts() {
         let before = calls.load(Ordering::Relaxed);
         wait(600).await;
         assert_eq!(calls.load(Ordering::Relaxed), before);
+    });
+}
+
+#[test]
+fn a_check_that_needs_the_clusters_name_goes_on_once_the_rollout_has_it() {
+    in_virtual_time(async {
+        let (harness, services) = (Harness::start(1).await, healthy());
+        let _operator = operator(&harness, &services);
+        create_check(&harness, json!({"query": "cpu{$pods,site='$cluster'}"})).await;
+        release(&harness, 2, 50).await;
+        expect_not_configured(&harness, "--cluster-name").await;
+        patch(&harness, json!({"metadata": {"annotations": {"sluice.dev/cluster": "eu"}}})).await;
+        expect_verdict(&harness, "Passed").await;
     });
 }

@@ -41,7 +41,11 @@ pub(super) fn settings(install: &Install) -> Vec<Setting> {
             json!(false),
             "Let the operator change Services, Ingresses and HTTPRoutes, for Rollouts with trafficRoutings.",
         ),
-        ("clusterName", json!(""), "This cluster's name in Slack, callbacks and bedrock.yaml."),
+        (
+            "clusterName",
+            json!(""),
+            "This cluster's name in Slack, callbacks, checks and bedrock.yaml.",
+        ),
         (
             "clusterDomain",
             json!("cluster.local"),
@@ -82,6 +86,11 @@ pub(super) fn settings(install: &Install) -> Vec<Setting> {
             "prometheus.url",
             json!(""),
             "Where checks send their queries, as in http://prometheus-operated.monitoring.svc:9090.",
+        ),
+        (
+            "prometheus.clusterLabel",
+            json!(""),
+            "The label that has clusterName, if several clusters share this Prometheus.",
         ),
         ("prometheus.tokenSecret", json!(""), "A Secret whose key `token` is a bearer token."),
         (

@@ -21,6 +21,7 @@
   "SLUICE_SLACK_EDITS_PER_MINUTE" (and .Values.slack.existingSecret .Values.slack.editsPerMinute)
   "SLUICE_CONSUL_HTTP_ADDR" .Values.consul.address
   "SLUICE_PROMETHEUS_URL" $prometheus.url
+  "SLUICE_PROMETHEUS_CLUSTER_LABEL" $prometheus.clusterLabel
   "SLUICE_PROMETHEUS_HEADER" (join "\n" $headers)
   "SLUICE_CHECK_ALLOW" (join "," (.Values.checks | default dict).allow)
   "SLUICE_BAPI_ALLOW" (join "," $allow)
