@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::checks::{CHECK_ANNOTATION, LookReport, impossible_name};
-use engine::analysis::{Answer, Check, Source, Spec, Step, Variables, judge};
+use engine::analysis::{Answer, Check, Query, Source, Spec, Step, Variables, judge};
 use futures::future::join_all;
 use jiff::Timestamp;
 use prometheus::{History, Question, Range, Sources, latest_look};
@@ -14,7 +14,7 @@ use verbs::watched::{Basis, Watched, rollout_check};
 use verbs::{Session, VerbError};
 
 use super::files::ValidCheck;
-use super::{CheckArgs, exit, save, words};
+use super::{CheckArgs, exit, save, spelling, words};
 use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::Out;
 use crate::show::paint::{Paint, Tone};
@@ -58,7 +58,8 @@ pub(super) async fn run(
     let Some((step, basis)) = watched.step(spec, at) else {
         return Err(Failure::Blocked(format!("{} has no Pods to judge", watched.title())));
     };
-    let asker = Asker { sources, spec, step: &step, variables: watched.variables(), at };
+    let variables = sources.cluster.apply(watched.variables());
+    let asker = Asker { sources, spec, step: &step, variables, at };
     let mut notes = Vec::from_iter(note(&basis));
     let answers = asker.answers(&watched, &mut notes).await;
     let look = watched.as_recorded(spec, judge(spec, &step, &answers, at));
@@ -72,7 +73,7 @@ pub(super) async fn run(
     if let Some(directory) = &flags.save {
         notes.push(save::write(directory, &check, &asker, answers).await?);
     }
-    let warnings = join_all(spec.checks.iter().map(|check| asker.empty_numerator(check))).await;
+    let warnings = join_all(spec.checks.iter().map(|check| spelling::warning(&asker, check))).await;
     let report = LiveReport {
         look: LookReport::from(&look),
         queries: spec.checks.iter().map(|it| (it.name.clone(), asker.expanded(it))).collect(),
@@ -162,39 +163,43 @@ impl Asker<'_> {
     fn expanded(&self, check: &Check) -> Vec<String> {
         match &check.source {
             Source::Query(query) => {
-                self.variables.queries(self.spec, &query.text(), &self.step.pods)
+                let mut pods = self.step.pods.clone();
+                if check.is_comparison() {
+                    pods.extend(self.step.earlier_pods());
+                }
+                self.variables.queries(self.spec, query, &query.text(), &pods)
             }
             Source::Url(url) => vec![self.variables.url(url)],
         }
     }
 
-    /// The series of a query for all Pods, from `start` to the look. `None` if a request fails.
-    pub(super) async fn range(&self, text: &str, start: Timestamp) -> Option<Answer> {
-        let prometheus = self.sources.prometheus.as_ref()?;
-        let range = Range { start, end: self.at, step: self.spec.interval() };
-        let (mut all, mut all_warnings) = (Vec::new(), Vec::new());
-        for query in self.variables.queries(self.spec, text, &self.step.pods) {
-            let answer = prometheus.query_range(self.variables.namespace, &query, range).await;
-            let Answer::Series { series, warnings } = answer else { return None };
-            all.extend(series);
-            all_warnings.extend(warnings);
-        }
-        all_warnings.dedup();
-        Some(Answer::Series { series: all, warnings: all_warnings })
+    /// The answers with all samples from `start` on. No URL is called again.
+    pub(super) async fn series_since(&self, start: Timestamp) -> Vec<Answer> {
+        let Self { spec, step, at, .. } = *self;
+        let (variables, calls) = (&self.variables, &BTreeMap::new());
+        let question = Question { spec, step, variables, at, calls };
+        let sources = Sources { urls: None, ..self.sources.clone() };
+        sources.answers_since(start, question, &mut History::default()).await
     }
 
-    /// A misspelt numerator reads as zero, and so would pass every release.
-    async fn empty_numerator(&self, check: &Check) -> Option<String> {
-        let query = check.query().filter(|query| query.divided_by.is_some())?;
-        let (since, _) = self.spec.history(self.at - self.spec.duration());
-        let answer = self.range(&query.query, since).await?;
-        matches!(answer, Answer::Series { series, .. } if series.is_empty()).then(|| {
-            format!(
-                "the numerator of {} has no series at all since {since}, so it counts as zero; make \
-                 sure that its metric and labels are spelt right",
-                check.name
-            )
-        })
+    /// Whether `text` gives any series from `start` to the look. `None` if it is not answered.
+    pub(super) async fn has_series(
+        &self,
+        query: &Query,
+        text: &str,
+        start: Timestamp,
+    ) -> Option<bool> {
+        let Self { sources, spec, step, variables, at } = *self;
+        let prometheus = sources.prometheus.as_ref().filter(|_| !variables.lacks_cluster(text))?;
+        let range = Range { start, end: at, step: spec.interval() };
+        for query in variables.queries(spec, query, text, &step.pods) {
+            let answer = prometheus.query_range(variables.namespace, &query, range).await;
+            let Answer::Series { series, .. } = answer else { return None };
+            if !series.is_empty() {
+                return Some(true);
+            }
+        }
+        Some(false)
     }
 }
 

@@ -3,14 +3,18 @@
 mod files;
 mod live;
 mod offline;
+mod pods;
+mod queries;
 mod save;
+mod spelling;
 #[cfg(test)]
 mod tests;
 
 use std::io;
 use std::path::PathBuf;
 
-use api::checks::LookReport;
+use api::checks::{LookReport, preset_names};
+use clap::builder::PossibleValuesParser;
 use engine::analysis::Verdict;
 use operator::flags::CheckFlags;
 use outbound::ExtraRoots;
@@ -22,10 +26,19 @@ use crate::out::{Out, PlainFormat};
 use crate::show::checks::{is_plain, table, tone};
 use crate::show::paint::Paint;
 
+const WITHOUT_CLUSTER: [&str; 6] =
+    ["pods", "answer", "denominator", "unlabelled", "queries", "preset"];
+/// The flags that ask for a verdict.
+const JUDGING: [&str; 5] = ["pods", "answer", "denominator", "unlabelled", "save"];
+
 const AFTER_HELP: &str = "\
 Live, and offline:
   sluice check NAME [-f FILE] --prometheus-url URL [--save DIR]
   sluice check -f FILE --pods FILE --answer CHECK=FILE...
+
+Only the queries:
+  sluice check -f FILE --queries
+  sluice check --preset NAME
 
 Exit codes:
   0  Passed or Skipped
@@ -45,7 +58,7 @@ Exit codes:
 pub(crate) struct CheckArgs {
     /// The rollout, as NAME or TYPE/NAME
     #[arg(value_name = "NAME", value_parser = verbs::name::object)]
-    #[arg(required_unless_present_any = ["pods", "answer"], conflicts_with_all = ["pods", "answer"])]
+    #[arg(required_unless_present_any = WITHOUT_CLUSTER, conflicts_with_all = WITHOUT_CLUSTER)]
     name: Option<RolloutName>,
 
     /// One RolloutCheck in YAML or JSON, instead of the one that the rollout names; - is standard input
@@ -65,6 +78,29 @@ pub(crate) struct CheckArgs {
     #[arg(requires = "pods")]
     answer: Vec<(String, PathBuf)>,
 
+    /// Offline: the same for a check's dividedBy alone, which shows Pods that serve next to nothing
+    #[arg(long, value_name = "CHECK=FILE", value_parser = offline::answer, num_args = 1..)]
+    #[arg(requires = "pods")]
+    denominator: Vec<(String, PathBuf)>,
+
+    /// Offline: the same for its numerator over the series that lack the label by which it selects
+    #[arg(long, value_name = "CHECK=FILE", value_parser = offline::answer, num_args = 1..)]
+    #[arg(requires = "pods")]
+    unlabelled: Vec<(String, PathBuf)>,
+
+    /// Print the queries of -f, with its presets written out, and judge nothing
+    #[arg(long, requires = "filename", conflicts_with_all = JUDGING)]
+    queries: bool,
+
+    /// Print the queries behind a preset, and judge nothing
+    #[arg(long, value_name = "NAME", conflicts_with = "filename", conflicts_with_all = JUDGING)]
+    #[arg(value_parser = PossibleValuesParser::new(preset_names()))]
+    preset: Option<String>,
+
+    /// The operator's --cluster-name, for $cluster; by default the rollout's annotation sluice.dev/cluster
+    #[arg(long, env = "SLUICE_CLUSTER_NAME", value_name = "NAME")]
+    cluster_name: Option<String>,
+
     /// Output format
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
     output: PlainFormat,
@@ -78,20 +114,25 @@ pub(crate) struct CheckArgs {
 
 /// Runs the command.
 pub(crate) async fn run(flags: &CheckArgs, out: &mut Out) -> CommandResult {
+    if let Some(preset) = &flags.preset {
+        return queries::print(&queries::of_preset(preset)?, flags.output, out);
+    }
     let file = flags.filename.as_deref().map(files::rollout_check).transpose()?;
     match (&flags.name, file, &flags.pods) {
         (Some(name), file, _) => {
-            let sources = flags.sources.sources(&ExtraRoots::default());
+            let cluster = flags.cluster_name.as_deref().unwrap_or_default();
+            let sources = flags.sources.sources(cluster, &ExtraRoots::default());
             let sources = sources.map_err(|error| Failure::Usage(error.to_string()))?;
             let session = flags.connection.open().await.map_err(as_usage)?;
             live::run(&session, &sources, name, file, flags, out).await
         }
         (None, Some(file), Some(pods)) => {
-            let look = offline::run(&file.spec, pods, &flags.answer)?;
+            let look = offline::run(&file.spec, pods, flags)?;
             let report = LookReport::from(&look);
             let printed = out.document(flags.output.into(), &report, |paint| words(&report, paint));
             exit(look.verdict(), printed)
         }
+        (None, Some(file), None) if flags.queries => queries::print(&file, flags.output, out),
         _ => Err(Failure::Usage("name a rollout, or give -f and --pods".to_owned())),
     }
 }

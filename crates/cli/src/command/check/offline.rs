@@ -2,10 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use engine::analysis::{Answer, Check, Look, Spec, replay};
+use engine::analysis::{Answer, Check, Look, Parts, Query, Series, Spec, replay};
 
-use super::as_usage;
-use super::files::PodsFile;
+use super::pods::PodsFile;
+use super::{CheckArgs, as_usage};
 use crate::exit::Failure;
 use crate::manifests;
 
@@ -16,17 +16,8 @@ pub(super) fn answer(text: &str) -> Result<(String, PathBuf), String> {
     Ok((check.to_owned(), file.into()))
 }
 
-pub(super) fn run(spec: &Spec, pods: &Path, files: &[(String, PathBuf)]) -> Result<Look, Failure> {
-    let wanted = spec.checks.iter().filter(|check| check.query().is_some());
-    let wanted: Vec<&str> = wanted.map(|check| check.name.as_str()).collect();
-    if let Some((name, _)) = files.iter().find(|(name, _)| !wanted.contains(&name.as_str())) {
-        let known = if wanted.is_empty() { "none".to_owned() } else { wanted.join(", ") };
-        return Err(Failure::Usage(format!(
-            "--answer: {name} is no check with a query; the RolloutCheck has {known}"
-        )));
-    }
-    let answers = spec.checks.iter().map(|check| read_answer(check, files));
-    let answers = answers.collect::<Result<Vec<_>, _>>()?;
+pub(super) fn run(spec: &Spec, pods: &Path, flags: &CheckArgs) -> Result<Look, Failure> {
+    let answers = read_answers(spec, flags)?;
     let file = PodsFile::read(pods)?;
     let (end_at, pause) = (file.end_at, file.pause());
     let step = file.into_step();
@@ -40,19 +31,77 @@ pub(super) fn run(spec: &Spec, pods: &Path, files: &[(String, PathBuf)]) -> Resu
     })
 }
 
-fn read_answer(check: &Check, files: &[(String, PathBuf)]) -> Result<Answer, Failure> {
-    let name = &check.name;
-    let mut paths = files.iter().filter(|(of, _)| of == name).map(|(_, path)| path);
-    match (paths.next(), paths.next()) {
-        _ if check.query().is_none() => Ok(Answer::NotAsked),
-        (Some(path), None) => {
-            let body = manifests::read(path).map_err(as_usage)?;
-            prometheus::parse(body.as_bytes())
-                .map_err(|error| Failure::Usage(format!("{}: {error}", manifests::name(path))))
+fn read_answers(spec: &Spec, flags: &CheckArgs) -> Result<Vec<Answer>, Failure> {
+    let answers = Files { flag: "--answer", paths: &flags.answer };
+    let denominators = Files { flag: "--denominator", paths: &flags.denominator };
+    let unlabelled = Files { flag: "--unlabelled", paths: &flags.unlabelled };
+    answers.require(spec, "a query", |_| true)?;
+    for files in [&denominators, &unlabelled] {
+        files.require(spec, "$pods and dividedBy", |it| {
+            it.is_per_pod() && it.divided_by.is_some()
+        })?;
+    }
+    let read = |check: &Check| {
+        let name = &check.name;
+        if check.query().is_none() {
+            return Ok(Answer::NotAsked);
         }
-        (Some(_), Some(_)) => Err(Failure::Usage(format!("--answer names {name} twice; keep one"))),
-        (None, _) => {
-            Err(Failure::Usage(format!("check {name} has no answer; add --answer {name}=FILE")))
+        let lacks = |what: &str| {
+            Failure::Usage(format!("check {name} has no {what}; add --{what} {name}=FILE"))
+        };
+        let mut answer = answers.answer(name)?.ok_or_else(|| lacks("answer"))?;
+        let (denominator, unlabelled) = (denominators.series(name)?, unlabelled.series(name)?);
+        if unlabelled.is_some() && denominator.is_none() {
+            return Err(lacks("denominator"));
+        }
+        if let Answer::Series { parts, .. } = &mut answer {
+            *parts = Parts { denominator, unlabelled };
+        }
+        Ok(answer)
+    };
+    spec.checks.iter().map(read).collect()
+}
+
+/// The values of one flag.
+struct Files<'a> {
+    flag: &'a str,
+    paths: &'a [(String, PathBuf)],
+}
+
+impl Files<'_> {
+    /// Refuses a file for a check that does not have `what`.
+    fn require(&self, spec: &Spec, what: &str, has_it: fn(&Query) -> bool) -> Result<(), Failure> {
+        let wanted = spec.checks.iter().filter(|check| check.query().is_some_and(has_it));
+        let wanted: Vec<&str> = wanted.map(|check| check.name.as_str()).collect();
+        let Some((name, _)) = self.paths.iter().find(|it| !wanted.contains(&it.0.as_str())) else {
+            return Ok(());
+        };
+        let known = if wanted.is_empty() { "none".to_owned() } else { wanted.join(", ") };
+        Err(Failure::Usage(format!(
+            "{}: {name} is no check with {what}; the RolloutCheck has {known}",
+            self.flag
+        )))
+    }
+
+    fn answer(&self, name: &str) -> Result<Option<Answer>, Failure> {
+        let mut paths = self.paths.iter().filter(|(of, _)| of == name).map(|(_, path)| path);
+        let Some(path) = paths.next() else { return Ok(None) };
+        if paths.next().is_some() {
+            return Err(Failure::Usage(format!("{} names {name} twice; keep one", self.flag)));
+        }
+        let body = manifests::read(path).map_err(as_usage)?;
+        let answer = prometheus::parse(body.as_bytes()).map(Some);
+        answer.map_err(|error| Failure::Usage(format!("{}: {error}", manifests::name(path))))
+    }
+
+    fn series(&self, name: &str) -> Result<Option<Vec<Series>>, Failure> {
+        match self.answer(name)? {
+            None => Ok(None),
+            Some(Answer::Series { series, .. }) => Ok(Some(series)),
+            Some(_) => Err(Failure::Usage(format!(
+                "{}: the file of {name} holds an error; give a successful answer, or none",
+                self.flag
+            ))),
         }
     }
 }

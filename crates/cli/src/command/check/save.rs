@@ -3,11 +3,12 @@
 use std::fs;
 use std::path::Path;
 
-use engine::analysis::Answer;
+use engine::analysis::{Answer, Parts};
 use engine::shell::quoted;
 
-use super::files::{PodsFile, ValidCheck};
+use super::files::ValidCheck;
 use super::live::Asker;
+use super::pods::PodsFile;
 use crate::exit::Failure;
 
 /// Writes the files, and returns a note with the command that replays them.
@@ -15,7 +16,7 @@ pub(super) async fn write(
     directory: &Path,
     check: &ValidCheck,
     asker: &Asker<'_>,
-    answers: Vec<Answer>,
+    mut answers: Vec<Answer>,
 ) -> Result<String, Failure> {
     let Asker { spec, step, at, .. } = *asker;
     let first_look = spec.look_at_or_after(step.started_at);
@@ -25,18 +26,23 @@ pub(super) async fn write(
         ("-f ".to_owned(), "check.yaml".to_owned(), api::to_yaml(&check.manifest)),
         ("--pods ".to_owned(), "pods.json".to_owned(), pods + "\n"),
     ];
-    for (check, answer) in spec.checks.iter().zip(answers) {
-        let Some(query) = check.query() else { continue };
-        let answer = match answer {
-            // A replay takes every look, and would judge the earlier ones by what is left of their windows.
-            Answer::Series { .. } if spec.window(step.started_at, at).0 > first_look => {
-                asker.range(&query.text(), spec.history(step.started_at).0).await.unwrap_or(answer)
+    // A replay takes every look, and would judge the earlier ones by what is left of their windows.
+    if spec.window(step.started_at, at).0 > first_look {
+        for (answer, whole) in answers.iter_mut().zip(asker.series_since(first_look).await) {
+            if matches!((&*answer, &whole), (Answer::Series { .. }, Answer::Series { .. })) {
+                *answer = whole;
             }
-            Answer::NotAsked => Answer::Series { series: Vec::new(), warnings: Vec::new() },
-            _ => answer,
-        };
-        let (name, body) = (&check.name, prometheus::render(&answer).unwrap_or_default());
-        files.push((format!("--answer {name}="), format!("answers/{name}.json"), body + "\n"));
+        }
+    }
+    for (check, answer) in spec.checks.iter().zip(answers).filter(|it| it.0.query().is_some()) {
+        for (flag, ending, answer) in split(answer) {
+            let (name, body) = (&check.name, prometheus::render(&answer).unwrap_or_default());
+            files.push((
+                format!("--{flag} {name}="),
+                format!("answers/{name}.{ending}"),
+                body + "\n",
+            ));
+        }
     }
 
     let refused = |path: &Path, error| {
@@ -50,4 +56,18 @@ pub(super) async fn write(
         command += &format!(" {flag}{}", quoted(&path.display().to_string()));
     }
     Ok(format!("Saved. To replay: {command}"))
+}
+
+/// The flag, the file's ending and the content, for an answer and each of its parts.
+fn split(mut answer: Answer) -> Vec<(&'static str, &'static str, Answer)> {
+    let plain = |series| Answer::Series { series, parts: Parts::default(), warnings: Vec::new() };
+    let Parts { denominator, unlabelled } = match &mut answer {
+        Answer::Series { parts, .. } => std::mem::take(parts),
+        _ => Parts::default(),
+    };
+    let answer = if answer == Answer::NotAsked { plain(Vec::new()) } else { answer };
+    let mut files = vec![("answer", "json", answer)];
+    files.extend(denominator.map(|it| ("denominator", "denominator.json", plain(it))));
+    files.extend(unlabelled.map(|it| ("unlabelled", "unlabelled.json", plain(it))));
+    files
 }

@@ -1,3 +1,5 @@
+mod ratios;
+
 use std::fs;
 
 use fakeapi::FakeApi;
@@ -101,6 +103,7 @@ async fn a_replay_prints_a_table_or_every_key() {
 async fn each_verdict_and_each_bad_file_has_its_exit_code() {
     let error = json!({"status": "error", "errorType": "bad_data", "error": "parse error"});
     let changed = |from, to| pods("12:20:00").to_string().replace(from, to);
+    let with = |key: &str| pods("12:20:00").to_string().replacen('{', &format!("{{{key},"), 1);
     let one = api::to_yaml(&manifest(&json!([cpu()])));
     for (name, text, code, expect) in [
         ("cpu.json", format!("\u{feff}{}", body("1")), 0, "Passed at 2026-11-29T12:13:00Z"),
@@ -114,6 +117,9 @@ async fn each_verdict_and_each_bad_file_has_its_exit_code() {
         ("pods.json", changed("old", "<b>old</b>"), 2, "is no Pod's name"),
         ("pods.json", changed("\"pods", "\"pauseSeconds\":840.0,\"pods"), 0, "T12:15:00Z"),
         ("pods.json", changed("\"pods", "\"pauseSeconds\":-1,\"pods"), 2, "a whole number"),
+        ("pods.json", with(r#""traffic":{"weight":101}"#), 2, "from 0 to 100"),
+        ("pods.json", with(r#""traffic":{"weight":5,"matched":true}"#), 2, "keep one"),
+        ("pods.json", with(r#""baseline":{"pods":["a b"]}"#), 2, "baseline.pods[0]"),
         ("pods.json", changed("00Z", "00"), 2, "at line 1 column"),
         (
             "check.yaml",
@@ -145,6 +151,7 @@ async fn each_query_needs_exactly_one_answer() {
         ("", 2, "add --answer cpu=FILE"),
         (" --answer cpu=@cpu.json cpu=@cpu.json", 2, "names cpu twice"),
         (" --answer cpu=@cpu.json --answer smoke=@cpu.json", 2, "smoke is no check with a query"),
+        (" --denominator cpu=@cpu.json", 2, "cpu is no check with $pods and dividedBy"),
         (" --answer cpu=@absent", 5, "cannot read"),
     ] {
         let line = format!("-f @check.yaml --pods @pods.json{answers}");
@@ -157,7 +164,8 @@ async fn each_query_needs_exactly_one_answer() {
 /// terminates if the revision ends with `-`.
 fn cluster(checks: &Value, revisions: &[&str], status: Value) -> FakeApi {
     let mut rollout = fakeapi::rollout();
-    rollout["metadata"]["annotations"] = json!({"sluice.dev/check": "web"});
+    rollout["metadata"]["annotations"] =
+        json!({"sluice.dev/check": "web", "sluice.dev/cluster": "eu"});
     rollout["status"]["check"] = status;
     let pod = |(ordinal, revision): (usize, &&str)| {
         json!({
@@ -183,11 +191,16 @@ fn cluster(checks: &Value, revisions: &[&str], status: Value) -> FakeApi {
 async fn live(api: &FakeApi, cpu: fn(Sample<'_>) -> f64, more: &[&str]) -> (u8, String) {
     let services = Services::default();
     services.prometheus.set("cpu", move |sample| Some(cpu(sample)));
+    live_with(api, services.router(), more).await
+}
+
+async fn live_with(api: &FakeApi, prometheus: axum::Router, more: &[&str]) -> (u8, String) {
     let url = "http://prometheus.invalid".parse().unwrap();
     let smoke = outbound::Client::over(axum::Router::new().fallback(async || "ok"));
     let sources = Sources {
-        prometheus: Some(Prometheus::new(outbound::Client::over(services.router()), url)),
+        prometheus: Some(Prometheus::new(outbound::Client::over(prometheus), url)),
         urls: Some(Urls::new(smoke, vec!["smoke.invalid".parse().unwrap()])),
+        ..Sources::default()
     };
     let flags: CheckArgs = flags(&[&["ssr/tester"], more].concat());
     let (buffer, name) = (OutputBuffer::default(), flags.name.as_ref().unwrap());
@@ -299,5 +312,28 @@ async fn what_cannot_be_read_never_ends_like_a_failed_check() {
         let api = cluster(&json!([cpu()]), &["bbb"], Value::Null).with(path, &answer);
         let (code, text) = live(&api, |_| 1.0, &[]).await;
         assert_eq!(code, expect, "{answer}: {text}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_live_look_prints_presets_and_variables_as_they_are_sent() {
+    let checks = json!([{"name": "memory", "preset": "memory"},
+        {"name": "all", "query": "cpu{site='$cluster',hash='$podRevision'}", "max": 2}]);
+    let (_, text) = live(&cluster(&checks, &["bbb"; 2], Value::Null), |_| 1.0, &[]).await;
+    for sent in [r#"working_set_bytes{namespace="default","#, "cpu{site='eu',hash='tester-bbb'}"] {
+        assert!(text.contains(sent), "{text}");
+    }
+}
+
+#[tokio::test]
+async fn what_is_printed_of_a_preset_means_the_same() {
+    let meaning = |object: &Value| files::ValidCheck::of(object).unwrap().spec;
+    for name in preset_names() {
+        let written = manifest(&json!([{"name": name, "preset": name}]));
+        let directory = step_files("check.yaml", &written);
+        let (code, text) = offline(&directory, &format!("--preset {name} -ojson")).await;
+        assert!(code == 0 && !text.contains("preset"), "{text}");
+        assert_eq!(meaning(&json!({"spec": text.parse::<Value>().unwrap()})), meaning(&written));
+        assert_eq!(offline(&directory, "-f @check.yaml --queries -ojson").await, (0, text));
     }
 }
