@@ -126,12 +126,10 @@ fn steps_are_phases_whatever_the_kind_and_none_is_lost() {
         (crate::ServiceKind::StatefulSet, [10, 50, 100], [50, 100]),
     ] {
         assert_eq!(check.in_phases(kind, &phases).manifest()["checks"][0]["steps"], json!(steps));
-        let seconds = |replicas| {
-            Vec::from_iter(
-                check.forecast(kind, &phases, replicas).iter().map(|it| it.time.as_secs()),
-            )
-        };
-        assert_eq!([seconds(4), seconds(1)], [[0, 780, 0], [0, 780, 780]]);
+        let lone = check.forecast(kind, &phases, 1);
+        assert_eq!(Vec::from_iter(lone.iter().map(|it| it.time.as_secs())), [0, 780, 0]);
+        assert!(lone[1].exceptions[0].to_string().contains("the time before the release"));
+        assert_eq!(check.forecast(kind, &phases, 4)[1].exceptions, []);
     }
     let text = CHECKED.replace("on_no_data: Skip", "steps: [2]");
     let found = warnings(&parse(&text).unwrap(), &text);

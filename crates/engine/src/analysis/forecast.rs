@@ -5,6 +5,7 @@ use jiff::{SignedDuration, Timestamp};
 use super::load::Expected;
 use super::scope::{self, Skip};
 use super::{Baseline, Check, Pod, Routing, Spec, Step, Traffic};
+use crate::names::names;
 
 /// Only the sides' proportion matters, so larger steps are scaled down to this many Pods a side.
 const MOST_PODS: u32 = 1000;
@@ -42,7 +43,7 @@ pub struct Exception {
     pub why: &'static str,
 }
 
-crate::names::names! {
+names! {
     /// What happens to a check that cannot run as usual.
     Treatment { Skipped, SkippedWithoutData, ComparedWithHistory, }
 }
@@ -55,14 +56,14 @@ pub fn forecast(spec: &Spec, steps: &[StepShape], compared: &[String]) -> Vec<Fo
         let mut forecast = Forecast { time: SignedDuration::ZERO, exceptions: Vec::new() };
         for check in &spec.checks {
             let exception = exception(check, &step);
+            if let Some((treatment, why)) = exception {
+                forecast.add(check, treatment, why);
+            }
             if !matches!(exception, Some((Treatment::Skipped, _))) {
                 let time = spec.settling(check).saturating_add(spec.duration());
                 forecast.time = forecast.time.max(time);
-            }
-            match exception {
-                Some((treatment, why)) => forecast.add(check, treatment, why),
-                None if Expected::of(check, &step).is_vague => {}
-                None => compared.push(check.name.clone()),
+                let is_open = step.has_stable_side() && Expected::of(check, &step).is_vague;
+                compared.extend((!is_open).then(|| check.name.clone()));
             }
         }
         forecast
