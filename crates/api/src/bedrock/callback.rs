@@ -115,7 +115,7 @@ pub fn queue_callback(status: &mut StatefulsetRolloutStatus, resource: &Stateful
         }
     }
     if let Some(mut due) = report(status).map(|report| fresh(stage, report))
-        && queue.last().is_none_or(|last| last.idempotency_key() != due.idempotency_key())
+        && queue.last().is_none_or(|last| !covers(last, &due, status))
     {
         // A resource taken over from another operator records nothing but the stage.
         let ended_earlier = before.and_then(report).is_some_and(|it| {
@@ -132,6 +132,16 @@ pub fn queue_callback(status: &mut StatefulsetRolloutStatus, resource: &Stateful
     queue.extend(newest);
     status.callbacks = queue.split_off(queue.len().saturating_sub(CAPACITY));
     status.conditions.extend(condition(status, before));
+}
+
+/// Whether `last` has reported the result that is `due`. A rejection fails a stage once, whatever identity and
+/// percent a sync brings.
+fn covers(last: &Callback, due: &Callback, status: &StatefulsetRolloutStatus) -> bool {
+    let same_rejection = status.rejected.as_ref().is_some_and(|it| last.time >= Some(it.since))
+        && [last, due].iter().all(|it| it.report.phase == Some(RolloutPhase::RolloutFailed))
+        && last.stage_id == due.stage_id
+        && last.report.update_revision == due.report.update_revision;
+    same_rejection || last.idempotency_key() == due.idempotency_key()
 }
 
 fn report(status: &StatefulsetRolloutStatus) -> Option<CallbackReport> {

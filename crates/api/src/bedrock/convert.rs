@@ -13,6 +13,7 @@ use kube::ResourceExt;
 use serde_json::Value;
 
 use super::desired::{Desired, DesiredError, desired};
+use super::rejected::{self, RejectedRecord};
 use super::spec::{StatefulsetRollout, UnhealthyPodPolicy, VersionLeakPolicy};
 use super::status::{
     BuildMetadata, PodEntry, RolloutPhase, StatefulsetApplied, StatefulsetRolloutStatus,
@@ -111,6 +112,7 @@ pub fn engine_status(status: &StatefulsetRolloutStatus) -> inner::Status {
         rollback_generation: status.rollback_generation,
         history: (&status.history).into(),
         check: status.check.as_ref().map(CheckStatus::to_engine),
+        rejected: rejected::memory(status),
         replicas: narrow(status.replicas),
         target_replicas: narrow(status.target_replicas),
         updated_replicas: narrow(status.updated_replicas),
@@ -178,6 +180,8 @@ pub fn status(status: &inner::Status, resource: &StatefulsetRollout) -> Stateful
         rollback_generation: status.rollback_generation,
         history: (&status.history).into(),
         check: status.check.as_ref().map(CheckStatus::from),
+        rejected: status.rejected.record.as_ref().map(|it| (&it.rejection).into()),
+        rejected_record: RejectedRecord::of(&status.rejected),
         replicas: i64::from(replicas),
         target_replicas: i64::from(target),
         updated_replicas: i64::from(updated),

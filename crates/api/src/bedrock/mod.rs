@@ -10,6 +10,7 @@ pub mod convert;
 pub mod desired;
 pub mod matches;
 mod quantity;
+mod rejected;
 pub mod replicas;
 mod rollback;
 mod schema;
@@ -24,6 +25,7 @@ pub use convert::{engine_rollout, engine_status, status};
 pub use desired::{Desired, DesiredError, OWNER_ANNOTATION, desired, update_strategy};
 pub use matches::{drift, matches};
 pub use quantity::{amount, nanos};
+pub use rejected::RejectedRecord;
 pub use replicas::{hand_over_replicas, owns_replicas};
 pub use rollback::{ROLLBACK_ANNOTATION, RollbackMark};
 pub use spec::{

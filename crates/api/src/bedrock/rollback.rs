@@ -52,7 +52,15 @@ impl StatefulsetRollout {
 
     /// Whether a pause is requested, and no abort overrides it.
     pub fn is_paused(&self) -> bool {
-        let overrides = |mark: RollbackMark| mark.despite_pause && mark.is_current(self);
+        // The sync of a rejected template changes the spec, but brings no new pause.
+        let outlasts_sync = self.status.as_ref().is_some_and(|status| {
+            let memory = super::rejected::memory(status);
+            Some(status.observed_generation) == self.metadata.generation
+                && memory.held().is_some()
+                && memory.despite_pause
+        });
+        let overrides =
+            |mark: RollbackMark| mark.despite_pause && (mark.is_current(self) || outlasts_sync);
         self.spec.pause_requested() && !self.rollback().is_some_and(overrides)
     }
 }

@@ -113,6 +113,14 @@ pub struct StatefulsetRolloutStatus {
     #[serde(skip_serializing_if = "is_zero")]
     pub rollback_generation: i64,
 
+    /// The revision that onFailure or an abort took back, until a new template or a retry.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rejected: Option<crate::rejection::RejectedStatus>,
+
+    /// What the operator needs to recognize the rejected template.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rejected_record: Option<super::RejectedRecord>,
+
     /// The revisions that finished rolling out; `sluice undo` chooses among them.
     #[serde(skip_serializing_if = "HistoryStatus::is_empty")]
     pub history: HistoryStatus,

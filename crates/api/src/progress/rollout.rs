@@ -3,6 +3,7 @@
 use engine::front::rollout::{BatchMessage, ConditionKind, Phase, StepState};
 use engine::gate::CheckStatus;
 use engine::reason::Reason;
+use engine::rejection::Rejection;
 use engine::traffic::{EffectiveShare, Split, TrafficStatus};
 use jiff::Timestamp;
 use serde_json::Value;
@@ -27,6 +28,8 @@ pub struct RolloutProgress {
     pub group: Option<GroupStatus>,
     /// The verdict on the current or last step, if it has checks.
     pub check: Option<CheckStatus>,
+    /// The revision that `onFailure` or an abort took back.
+    pub rejected: Option<Rejection>,
     /// The current or last release.
     pub canary: Option<CanaryProgress>,
     /// What the routes should send to the canary Service; `None` while they are the user's own.
@@ -130,6 +133,7 @@ impl From<&RolloutStatus> for RolloutProgress {
             conditions: status.conditions.as_slice().into(),
             domain: status.domain.clone(),
             group: status.group.clone(),
+            rejected: status.rejected.as_ref().map(Into::into),
             check: status.check.as_ref().map(crate::gate::CheckStatus::to_engine),
             canary: status.release().map(CanaryProgress::from),
             split: status.traffic.as_ref().and_then(|it| TrafficStatus::from(it).routing.split),

@@ -5,6 +5,7 @@ use engine::front::statefulset_rollout::{ConditionKind, Phase};
 use engine::gate::CheckStatus;
 use engine::history::ReleaseHistory;
 use engine::reason::Reason;
+use engine::rejection::Rejection;
 use jiff::Timestamp;
 use serde_json::Value;
 
@@ -33,6 +34,8 @@ pub struct StatefulsetRolloutProgress {
     pub group: Option<GroupStatus>,
     /// The verdict on the current or last step, if it has checks.
     pub check: Option<CheckStatus>,
+    /// The revision that `onFailure` or an abort took back.
+    pub rejected: Option<Rejection>,
     pub paused: bool,
     pub update_revision: Option<String>,
     /// Whether another revision is still the stable one, however many Pods run the update revision.
@@ -144,6 +147,7 @@ impl From<&StatefulsetRolloutStatus> for StatefulsetRolloutProgress {
             conditions: status.conditions.as_slice().into(),
             domain: status.domain.clone(),
             group: status.group.clone(),
+            rejected: status.rejected.as_ref().map(Into::into),
             check: status.check.as_ref().map(crate::gate::CheckStatus::to_engine),
             paused: status.paused,
             update_revision: non_empty(&status.update_revision),

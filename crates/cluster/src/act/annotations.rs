@@ -1,9 +1,10 @@
-//! Writes the annotations of a Rollout or StatefulsetRollout: its checkpoint, and a spent override.
+//! Writes the annotations of a Rollout or StatefulsetRollout: its checkpoint, a rejection, and a spent override.
 //!
 //! RBAC: `patch` on `rollouts` and `statefulsetrollouts`.
 
 use api::checkpoint::{ANNOTATION, text};
 use api::gate::{NOTE_ANNOTATION, SKIP_ANNOTATION};
+use api::rejection::{self, Record};
 use engine::checkpoint::Checkpoint;
 use engine::world::Uid;
 use serde_json::{Value, json};
@@ -39,6 +40,21 @@ pub async fn clear_skip(
     proceed: &(dyn Fn() -> Proceed + Send + Sync),
 ) -> Result<PendingWrites, Error> {
     let annotations = json!({SKIP_ANNOTATION: null, NOTE_ANNOTATION: null});
+    annotate(api_client, subject, version, annotations, proceed).await
+}
+
+/// Writes the record of a StatefulsetRollout's rejected revision in the same way, or removes it.
+///
+/// # Errors
+/// The request failed or timed out.
+pub async fn store_rejection(
+    api_client: &ApiClient,
+    subject: &Subject,
+    version: (&Uid, &str),
+    record: Option<Record>,
+    proceed: &(dyn Fn() -> Proceed + Send + Sync),
+) -> Result<PendingWrites, Error> {
+    let annotations = json!({rejection::ANNOTATION: record.map(|it| it.text())});
     annotate(api_client, subject, version, annotations, proceed).await
 }
 

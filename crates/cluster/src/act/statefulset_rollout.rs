@@ -3,6 +3,7 @@
 //! Stopping partway is normal: the next reconcile starts from the actual state.
 
 use engine::action::{Action, Victim};
+use engine::rejection::Rejection;
 use engine::world::{Applied, ApplyRefused, Strategy};
 use serde_json::Value;
 use tracing::warn;
@@ -47,25 +48,28 @@ pub async fn act(
     writer.work.report
 }
 
-/// Puts the stable template back into the rollout's spec.
+/// Puts the stable template back into the rollout's spec, and records why.
 ///
 /// # Errors
 /// The revision cannot be read, or the rollout cannot be patched.
 pub async fn roll_back(
     api_client: &ApiClient,
     observed: &Observed,
+    revision: &str,
+    cause: &str,
     proceed: &(dyn Fn() -> Proceed + Send + Sync),
 ) -> Result<(), crate::Error> {
     let Some(source) = &observed.rollback_source else { return Ok(()) };
     let subject = Subject::new(Front::StatefulsetRollout, observed.key.clone());
     let object = Object::of(&subject, &observed.uid.0, &observed.resource_version);
     let set = apply::read(&api_client.client, observed).await?;
+    let rejection = Rejection::new(revision, cause, api_client.clock.now());
     let patch = |live: &Value, revision: &Value| {
         let to = rollback::Target {
             revision: revision["metadata"]["name"].as_str().unwrap_or_default(),
             template: &rollback::template(revision),
             despite_pause: false,
-            rejection: None,
+            rejection: Some(&rejection),
         };
         rollback::statefulset_rollout(live, &set, to)
     };

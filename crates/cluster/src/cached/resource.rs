@@ -6,6 +6,7 @@ use std::sync::Arc;
 use api::batches::{BatchRelease, BatchReleaseStatus, Rollout, RolloutStatus};
 use api::bedrock::{StatefulsetRollout, StatefulsetRolloutStatus};
 use api::update_rules::UpdateRules;
+use engine::front::statefulset_rollout::repeat::Synced;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
@@ -51,6 +52,8 @@ pub struct Resource<T> {
     pub workload: Option<WorkloadKey>,
     /// The update rules among its annotations.
     pub(crate) rules: ReadRules,
+    /// What `managedFields` says of the writers of a StatefulsetRollout.
+    pub(crate) synced: Synced,
     /// Whether Argo CD or Flux has written `spec.changeID`.
     pub(crate) change_id_synced: bool,
 }
@@ -72,6 +75,10 @@ impl<'de, T: Served> Deserialize<'de> for Resource<T> {
         let mut object = Value::deserialize(deserializer)?;
         let meta = Meta::deserialize(&object["metadata"]).map_err(serde::de::Error::custom)?;
         let change_id_synced = syncer_owns(&object, &["f:spec", "f:changeID"]);
+        let synced = match T::FRONT {
+            Front::StatefulsetRollout => crate::ownership::synced(&object),
+            Front::Rollout | Front::BatchRelease => Synced::default(),
+        };
         if let Some(metadata) = object["metadata"].as_object_mut() {
             metadata.remove("managedFields");
             if let Some(annotations) =
@@ -93,7 +100,7 @@ warn!(kind, namespace, name, %error, "cannot read the whole object; leaving out 
         });
         let workload = read.as_ref().ok().and_then(|read| read.workload(&meta));
         let rules = UpdateRules::readable(&meta.annotations);
-        Ok(Self { meta, object: read.map(Arc::new), workload, rules, change_id_synced })
+        Ok(Self { meta, object: read.map(Arc::new), workload, rules, synced, change_id_synced })
     }
 }
 

@@ -4,8 +4,9 @@ use api::batches::names::CONTROLLER_REVISION_HASH;
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::meta::Meta;
+use super::meta::{Meta, Owner};
 use super::replica_set::fingerprint;
+use crate::kind::Kind;
 use crate::scheduling::Scheduling;
 use crate::watch::{Source, Watched};
 
@@ -21,6 +22,8 @@ pub struct CachedRevision {
     pub template: String,
     /// What that template asks of the scheduler.
     pub scheduling: Scheduling,
+    /// A StatefulSet's template as JSON, which may have to stand in for a rejected one.
+    pub(crate) text: Option<Box<str>>,
 }
 
 #[derive(Default, Deserialize)]
@@ -39,7 +42,9 @@ impl From<Raw> for CachedRevision {
         if let Some(template) = template.as_object_mut() {
             template.remove("$patch");
         }
+        let kind = metadata.owner.as_ref().and_then(Owner::workload_kind);
         Self {
+            text: (kind == Some(Kind::StatefulSet)).then(|| template.to_string().into()),
             meta: metadata,
             revision,
             template: fingerprint(&template),

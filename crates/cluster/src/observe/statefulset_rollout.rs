@@ -5,6 +5,7 @@ use std::sync::Arc;
 use api::batches;
 use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
 use api::bedrock::{self, Desired, OWNER_ANNOTATION, StatefulsetRollout};
+use engine::front::statefulset_rollout::repeat::Repeat;
 use engine::front::statefulset_rollout::{PercentRollout, Phase, World};
 use engine::rollback::OnFailure;
 use engine::world::{ApplyRefused, Claim, Discovery, Outcome, Settings, Uid};
@@ -123,7 +124,8 @@ pub fn manager(caches: &Caches, set: Key) -> Option<(PercentRollout, Desired)> {
     let owner = stores.workload(&set)?.meta.annotations.get(OWNER_ANNOTATION)?;
     let mut rollouts = stores.named_by::<StatefulsetRollout>(&set);
     let seen = rollouts.find(|it| it.meta.uid == *owner && it.meta.deletion_timestamp.is_none())?;
-    bedrock::engine_rollout(seen.object.as_ref().ok()?).ok()
+    let Related { asked, desired, .. } = related(&stores, seen, seen.object.as_ref().ok()?)?;
+    Some((asked, desired.ok()?))
 }
 
 /// A rollout under admission review, with its related objects from the caches.
@@ -169,6 +171,7 @@ struct Related<'a> {
     seen: &'a Resource<StatefulsetRollout>,
     rollout: &'a StatefulsetRollout,
     asked: PercentRollout,
+    repeat: Repeat,
     desired: Result<Desired, String>,
     set: Option<Snapshot<'a>>,
     drift: Vec<String>,
@@ -179,15 +182,20 @@ fn related<'a>(
     seen: &'a Resource<StatefulsetRollout>,
     rollout: &'a StatefulsetRollout,
 ) -> Option<Related<'a>> {
-    let (asked, desired) = asked(&seen.meta.key(), rollout)?;
+    let stored = asked(&seen.meta.key(), rollout)?;
     let set = Snapshot::of(stores, seen.workload.as_ref()?);
+    let (repeat, instead) = super::repeat::observe(rollout, &stored.0, seen.synced, set.as_ref());
+    let (asked, desired) = match instead {
+        Some(instead) => asked(&seen.meta.key(), &instead)?,
+        None => stored,
+    };
     let drift = match (&set, &desired) {
         (Some(set), Ok(desired)) => bedrock::drift(&set.object, desired.document()),
         // No StatefulSet matches a spec that cannot be applied.
         (Some(_), Err(_)) => vec!["spec.template".to_owned()],
         (None, _) => Vec::new(),
     };
-    Some(Related { stores, seen, rollout, asked, desired, set, drift })
+    Some(Related { stores, seen, rollout, asked, repeat, desired, set, drift })
 }
 
 impl Related<'_> {
@@ -197,7 +205,7 @@ impl Related<'_> {
         settings: &Settings,
         mut outcome: Outcome,
     ) -> (World, Basis) {
-        let Self { stores, seen, rollout, asked, desired, set, drift } = self;
+        let Self { stores, seen, rollout, asked, repeat, desired, set, drift } = self;
         let status = rollout.status.as_ref().map(bedrock::engine_status).unwrap_or_default();
         let pods = set.as_ref().map_or_else(Vec::new, |set| {
             stores.engine_pods(set, &set.seen.status.update_revision, &status.history)
@@ -248,6 +256,7 @@ impl Related<'_> {
             outcome,
             settings: *settings,
             rollout: asked,
+            repeat,
             pods,
         };
         (world, basis)

@@ -3,6 +3,7 @@
 //!
 //! They change the template and no setting. What applies to the one rollback is said in annotations.
 
+pub(crate) mod defaults;
 mod last_applied;
 pub mod leftovers;
 mod parts;
@@ -51,7 +52,8 @@ pub fn statefulset_rollout(live: &Value, set: &Value, to: Target<'_>) -> Value {
     };
     annotations.insert(ROLLBACK_ANNOTATION.to_owned(), json!(mark.text()));
     let current = live.pointer(ROLLOUT_TEMPLATE).unwrap_or(&Value::Null);
-    annotations.extend(rejected::entry(to.rejection, current, to.template));
+    let [current, restored] = [current, to.template].map(defaults::without_defaults);
+    annotations.extend(rejected::entry(to.rejection, &current, &restored));
     restoring(live, ROLLOUT_TEMPLATE, to.template, annotations)
 }
 

@@ -1,7 +1,7 @@
 //! What the reconcile of a `StatefulsetRollout` does differently.
 
 use api::StoredNotice;
-use cluster::act::annotations::{clear_skip, store_checkpoint};
+use cluster::act::annotations::{clear_skip, store_checkpoint, store_rejection};
 use cluster::act::statefulset_rollout::{act, clear_rollback, roll_back};
 use cluster::observe::statefulset_rollout::{Observed, observe};
 use cluster::{ActReport, Error, Event, PendingWrites, status};
@@ -25,8 +25,8 @@ use crate::state::ReconcileState;
 pub(super) enum Action {
     /// A write to the StatefulSet or its Pods.
     Move(PodAction),
-    /// Put the stable template back into the rollout's spec.
-    RollBack,
+    /// Put the stable template back into the rollout's spec, and reject this revision.
+    RollBack { revision: String, cause: String },
 }
 
 impl Resource for Observed {
@@ -69,7 +69,10 @@ impl Resource for Observed {
             reverted.into_iter().chain(notices_between(old, new).into_iter().map(topic_event));
         let (action, wake) = match decision.roll_back {
             // The decision's timer is that of a failed rollout, which this one is about to stop being.
-            true => (Some(Action::RollBack), None),
+            true => {
+                let (revision, cause) = (new.update_revision.clone(), new.reason.clone());
+                (Some(Action::RollBack { revision, cause }), None)
+            }
             false => (decision.action.clone().map(Action::Move), decision.wake),
         };
         Plan {
@@ -91,14 +94,14 @@ impl Resource for Observed {
     fn describe(&self, action: &Action) -> ActionInfo {
         let (name, pods) = match action {
             Action::Move(action) => (action.name(), action.victims().len()),
-            Action::RollBack => ("roll-back", 0),
+            Action::RollBack { .. } => ("roll-back", 0),
         };
         let attempt = Attempt {
             // A corrected spec does not inherit a backoff.
             key: format!("{action:?} {}", self.world.rollout.desired_hash),
             urgent: matches!(
                 action,
-                Action::RollBack
+                Action::RollBack { .. }
                     | Action::Move(
                         PodAction::Apply { .. }
                             | PodAction::SetStrategy { .. }
@@ -137,8 +140,8 @@ impl Resource for Observed {
                 act(scope.api_client(), scope.caches(), self, action, proceed).await
             }
             // It moves no Pod, so it does not count as a request in the engine's pacing.
-            Action::RollBack => ActReport {
-                failed: roll_back(scope.api_client(), self, proceed).await.err(),
+            Action::RollBack { revision, cause } => ActReport {
+                failed: roll_back(scope.api_client(), self, revision, cause, proceed).await.err(),
                 ..ActReport::default()
             },
         }
@@ -169,6 +172,9 @@ impl Resource for Observed {
         let (version, proceed) = ((&self.uid, &*self.resource_version), || scope.proceed(|| true));
         if let Some(checkpoint) = &decision.checkpoint {
             store_checkpoint(client, scope.subject, version, checkpoint, &proceed).await
+        } else if decision.store_rejection {
+            let record = decision.status.rejected.record.as_ref().map(Into::into);
+            store_rejection(client, scope.subject, version, record, &proceed).await
         } else if decision.clear_skip {
             clear_skip(client, scope.subject, version, &proceed).await
         } else if decision.clear_rollback {
@@ -196,7 +202,7 @@ fn topic_event(notice: TopicNotice) -> Event {
         Topic::Group => "MovePods",
         Topic::Blocked | Topic::Stranded => "Wait",
         Topic::Leaked => "CountLeaks",
-        Topic::RolledBack => "RollBack",
+        Topic::RolledBack | Topic::Rejected => "RollBack",
         Topic::NotGated => "SkipGate",
         Topic::Check => "Check",
     };

@@ -3,6 +3,7 @@
 
 mod checks;
 mod receipt;
+mod rejected;
 mod rollout;
 mod statefulset_rollout;
 

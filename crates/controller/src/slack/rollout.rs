@@ -15,7 +15,7 @@ use engine::world::Pod;
 use serde_json::json;
 use slack::{MovingPod, Observation, Report, ReportState};
 
-use super::{Task, checks, count, replaced_version};
+use super::{Task, checks, count, rejected, replaced_version};
 
 pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Option<Observation> {
     let caches = &task.context.triggers.caches;
@@ -40,7 +40,8 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
         && !status.check.as_ref().is_some_and(|it| it.holds_step());
     let (state, reason) = state(&status, stage, awaits_approval, key)?;
     // A new template ends a rollback even if Pods have yet to go back.
-    if state == ReportState::RolledBack && !workload.is_at(revision) {
+    let held = status.rejected.as_ref().is_some_and(|it| it.held);
+    if state == ReportState::RolledBack && !held && !workload.is_at(revision) {
         return Some(Observation::Closed("The template changed during the rollback."));
     }
     // The caches can show the next template before the status does.
@@ -64,7 +65,7 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
     Some(Observation::Report(Box::new(Report {
         rollout: (!continues).then(|| fingerprint(&identity)),
         state,
-        reason,
+        reason: rejected::explain(reason, state, status.rejected.as_ref()),
         from: replaced_version(old.map(|pod| &*pod.version), &to),
         to,
         step: stepping.then(|| (number, count(steps.iter()))),
@@ -101,6 +102,8 @@ fn state(
     let message = |kind| holding(kind).map(|it| it.message.clone()).unwrap_or_default();
     let blocked =
         status.blocked().filter(|it| !it.known_reason().is_some_and(Reason::is_transient));
+    // The end of the rollback reports a held revision.
+    let blocked = blocked.filter(|it| it.known_reason() != Some(Reason::RevisionRejected));
     let blocked = blocked.or(status.stuck()).filter(|it| !checks::is_cause(it.known_reason()));
     let checked = checks::alert(status.check.as_ref())
         // The rollback that follows a failure has its own alert.

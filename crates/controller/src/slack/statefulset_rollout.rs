@@ -12,7 +12,7 @@ use jiff::{SignedDuration, Timestamp};
 use serde_json::json;
 use slack::{MovingPod, Observation, Report, ReportState};
 
-use super::{Task, checks, count, replaced_version};
+use super::{Task, checks, count, rejected, replaced_version};
 
 /// A shorter block, such as a node's drain, is not worth an alert.
 const LASTING: SignedDuration = SignedDuration::from_mins(1);
@@ -50,8 +50,13 @@ pub(super) fn observe(
         _ => None,
     };
     let to = status.version.clone().unwrap_or_default();
+    // Whatever a sync changes after a rejection, it starts no message.
+    let continues = is_sent_back_by_check(&status)
+        || is_held(&status)
+        || (status.rejected.is_some() && state == ReportState::RolledBack);
+    let reason = if state == ReportState::Done { String::new() } else { status.message.clone() };
     Some(Observation::Report(Box::new(Report {
-        rollout: (current && !is_sent_back_by_check(&status)).then(|| fingerprint(&identity)),
+        rollout: (current && !continues).then(|| fingerprint(&identity)),
         state,
         from: replaced_version(old.filter_map(|pod| pod.version.as_deref()), &to),
         domain: status.domain.clone().unwrap_or_default(),
@@ -67,7 +72,7 @@ pub(super) fn observe(
         retried_at: checks::retried_at(status.check.as_ref()),
         at: at.or(status.last_updated)?,
         to,
-        reason: if state == ReportState::Done { String::new() } else { status.message },
+        reason: rejected::explain(reason, state, status.rejected.as_ref()),
         ..task.report(meta, subscription)
     })))
 }
@@ -77,7 +82,9 @@ fn state(status: &StatefulsetRolloutProgress, now: Timestamp) -> Option<ReportSt
     let blocked = blocked.and_then(|it| it.since);
     Some(match (status.known_phase()?, status.reason()) {
         (Phase::Done, _) => ReportState::Done,
-        (Phase::Failed, Some(Reason::RolledBack)) => ReportState::RolledBack,
+        (Phase::Failed, Some(Reason::RolledBack | Reason::RevisionRejected)) => {
+            ReportState::RolledBack
+        }
         (Phase::Failed, Some(Reason::CheckFailed)) if is_sent_back_by_check(status) => {
             ReportState::RollingBack
         }
@@ -87,11 +94,15 @@ fn state(status: &StatefulsetRolloutProgress, now: Timestamp) -> Option<ReportSt
         _ if blocked.is_some_and(|since| now.duration_since(since) >= LASTING) => {
             ReportState::Blocked
         }
-        _ if status.conditions.if_true(ConditionKind::RolledBack).is_some() => {
+        _ if is_held(status) || status.conditions.if_true(ConditionKind::RolledBack).is_some() => {
             ReportState::RollingBack
         }
         _ => checks::alert(status.check.as_ref()).unwrap_or(ReportState::Running),
     })
+}
+
+fn is_held(status: &StatefulsetRolloutProgress) -> bool {
+    status.rejected.as_ref().is_some_and(|it| it.held)
 }
 
 /// Such a rollback continues the message of the version that failed, so that people are alerted once.

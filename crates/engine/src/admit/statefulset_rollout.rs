@@ -63,6 +63,9 @@ pub fn admit(admission: &Admission, world: &World, now: Timestamp) -> Verdict {
 
 /// What will block or slow the rollout, as far as it can be known now.
 fn warnings(admission: &Admission, world: &World, now: Timestamp) -> Vec<String> {
+    if let Some(rejection) = world.repeat.judge(&world.rollout, &world.status).held() {
+        return vec![rejection.message()];
+    }
     let mut warnings = Vec::new();
     let Some(workload) = &world.workload else { return warnings };
     let inputs = inputs(world, workload);

@@ -87,6 +87,7 @@ pub(crate) fn world() -> Fixture {
         pods: Vec::new(),
         rival: None,
         namesake: None,
+        repeat: Default::default(),
         checks: Default::default(),
         rules: UpdateRules::default(),
         placement: Placement::default(),

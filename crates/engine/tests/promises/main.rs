@@ -32,6 +32,8 @@ mod leak;
 mod prevent;
 mod discovery;
 mod checks;
+mod check_memory;
+mod rejected;
 mod waking;
 mod telling;
 mod admission;

@@ -106,6 +106,19 @@ fn full_status() -> inner::Status {
         }),
         awaited_at_replicas: 4,
         rollback_generation: 2,
+        rejected: inner::repeat::Memory {
+            record: Some(inner::repeat::Rejected {
+                rejection: engine::rejection::Rejection::new(
+                    "web-2",
+                    "it crashed",
+                    jiff::Timestamp::UNIX_EPOCH,
+                ),
+                template: "bad".into(),
+                restored: "good".into(),
+            }),
+            despite_pause: true,
+            ended: None,
+        },
         paused_seconds: 5,
         stopped_since: at("2026-01-01T00:00:01Z"),
         desired_hash: "0123456789abcdef".into(),

@@ -32,6 +32,8 @@ causes! {
         "{object} is being deleted";
     Deleted => Reason::StatefulSetDeleted,
         "{object} was deleted";
+    StableGone { rejection: String } => Reason::RevisionRejected,
+        "{object} is not written, because its stable template is gone; {rejection}";
 
     // Its partition
     Settling { revision: String } => Reason::Settling,

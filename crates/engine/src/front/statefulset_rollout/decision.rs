@@ -16,6 +16,8 @@ pub struct Decision {
     pub action: Option<Action>,
     /// Whether to put the stable template back into the rollout's spec. There is no other action then.
     pub roll_back: bool,
+    /// Whether to copy the status's rejection to the annotation, or remove that, after the action.
+    pub store_rejection: bool,
     /// The checkpoint to store on the rollout.
     pub checkpoint: Option<Checkpoint>,
     /// Whether to remove the rollout's [`Rollback`](super::Rollback), after the action.

@@ -11,7 +11,10 @@ use crate::reason::Reason;
 
 /// The one that applies to a status whose other conditions are set.
 pub(super) fn condition(world: &World, status: &Status, now: Timestamp) -> Option<Condition> {
-    let reason = status.reason_code?;
+    let (reason, message) = match status.rejected.held() {
+        Some(rejection) => (Reason::RevisionRejected, rejection.message()),
+        None => (status.reason_code?, status.reason.clone()),
+    };
     // These tools may roll back on `Stalled`, so a block that can clear by itself gets until the deadline.
     let overdue = status.condition(ConditionKind::Blocked).is_some_and(|blocked| {
         // Missing data never rolls back, and neither does the trouble of Nodes or of other rollouts.
@@ -36,7 +39,7 @@ pub(super) fn condition(world: &World, status: &Status, now: Timestamp) -> Optio
         kind,
         holds: true,
         reason,
-        message: status.reason.clone(),
+        message,
         since: world.status.condition(kind).map_or(now, |before| before.since),
         observed_generation: world.rollout.generation,
     })

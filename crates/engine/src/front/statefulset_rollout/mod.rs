@@ -20,12 +20,14 @@ mod history;
 mod restore;
 mod scaled_down;
 mod rollback;
+mod held;
 mod report;
 mod ungated;
 mod kstatus;
 pub mod manual_edit;
 pub mod notice;
 pub mod plan;
+pub mod repeat;
 
 pub use decision::Decision;
 pub use status::{Condition, ConditionKind, Phase, Status};
@@ -58,6 +60,8 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
         world.settings.discovery_max_age.and_then(|age| world.discovery.expired(age, now));
     let expired = expired.map(|discovery| World { discovery, ..world.clone() });
     let world = expired.as_ref().unwrap_or(world);
+    let judged = held::prepare(world);
+    let world = judged.as_ref().unwrap_or(world);
     let stored = &world.status;
     let renewed = begin(world, now);
     let world = renewed.as_ref().unwrap_or(world);
@@ -131,6 +135,7 @@ fn step(world: &World, now: Timestamp) -> Decision {
     let roll_back =
         rollback::is_due(world, &status) && assessment.action.is_none() && early.is_none();
     let rolled_back = rollback::follow(world, &mut status, now);
+    held::report(&mut status);
     status.conditions = conditions(world, &status, status.reason_code.unwrap_or(Reason::None), now);
     status.conditions.extend(rolled_back);
     status.conditions.extend(kstatus::condition(world, &status, now));
@@ -139,13 +144,24 @@ fn step(world: &World, now: Timestamp) -> Decision {
     let wake = wake.into_iter().chain(stale_at).min();
     status.reconcile_after = wake;
     status.last_updated = Some(now);
-    let checkpoint = restore::checkpoint(world, &status).filter(|_| !roll_back);
-    // Each of the four writes the rollout at the version that was read.
-    let clear_rollback = !roll_back && checkpoint.is_none() && rollback::is_superseded(world);
+    // Each of the five writes the rollout at the version that was read.
+    let store_rejection = !roll_back && world.repeat.is_behind(&status.rejected);
+    let checkpoint = restore::checkpoint(world, &status).filter(|_| !roll_back && !store_rejection);
+    let is_free = !roll_back && !store_rejection && checkpoint.is_none();
+    let clear_rollback = is_free && rollback::is_superseded(world);
     let inherited = status.check.as_ref().is_some_and(|check| check.inherited_skip.is_some());
-    let clear_skip = inherited && !roll_back && checkpoint.is_none() && !clear_rollback;
+    let clear_skip = inherited && is_free && !clear_rollback;
     let action = assessment.action;
-    Decision { status, action, roll_back, checkpoint, clear_rollback, clear_skip, wake }
+    Decision {
+        status,
+        action,
+        roll_back,
+        store_rejection,
+        checkpoint,
+        clear_rollback,
+        clear_skip,
+        wake,
+    }
 }
 
 fn assess(
@@ -156,7 +172,7 @@ fn assess(
 ) -> Assessment {
     let rollout = &world.rollout;
     let before = world.status.phase.unwrap_or(Phase::Pending);
-    // A retry, an override or the removal of the annotation ends a failure without a change of the spec.
+    // A retry or an override ends a failure without a change of the spec.
     let cleared = world.status.reason_code == Some(Reason::CheckFailed)
         && !world.status.check.as_ref().is_some_and(CheckStatus::has_failed);
     if before == Phase::Failed && !cleared {
@@ -169,6 +185,9 @@ fn assess(
     if let Some(conflict) = world.conflict() {
         let phase = if before.is_final() { before } else { Phase::Pending };
         return Assessment::new(phase, conflict);
+    }
+    if let Some(assessment) = held::without_stable(world, context) {
+        return assessment;
     }
     if let Some(refused) = apply_refused(world).filter(|refused| refused.invalid) {
         let why = world.explain(PhaseCause::Invalid { error: refused.message.clone() });

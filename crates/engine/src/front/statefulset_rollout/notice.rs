@@ -42,6 +42,8 @@ pub enum Topic {
     NotGated,
     /// An automatic rollback.
     RolledBack,
+    /// A rejected revision that is held.
+    Rejected,
     /// The verdict on its step.
     Check,
 }
@@ -99,6 +101,12 @@ pub fn levels(status: &Status) -> Vec<TopicNotice> {
             });
         }
     }
+    notices.extend(status.rejected.held().map(|rejection| TopicNotice {
+        topic: Topic::Rejected,
+        reason: Reason::RevisionRejected.name().to_owned(),
+        warning: true,
+        text: rejection.message(),
+    }));
     notices
 }
 
@@ -106,9 +114,10 @@ pub fn levels(status: &Status) -> Vec<TopicNotice> {
 /// its reason does, not whenever a number in the message changes.
 pub fn notices_between(old: &Status, new: &Status) -> Vec<TopicNotice> {
     let before = levels(old);
+    let same_request =
+        old.percent_requested == new.percent_requested && old.identity == new.identity;
     let same_rollout = old.update_revision == new.update_revision
-        && old.percent_requested == new.percent_requested
-        && old.identity == new.identity;
+        && (same_request || new.rejected.record.is_some());
     let ungated = |status: &Status| status.condition(ConditionKind::NotGated).map(|it| it.reason);
     let unchanged = |topic| match topic {
         Topic::Phase => same_rollout && old.phase == new.phase,
@@ -120,21 +129,23 @@ pub fn notices_between(old: &Status, new: &Status) -> Vec<TopicNotice> {
         }
         Topic::Blocked => old.reason_code == new.reason_code,
         Topic::NotGated => ungated(old) == ungated(new),
-        Topic::Stranded | Topic::RolledBack | Topic::Check => true,
+        Topic::Stranded | Topic::RolledBack | Topic::Rejected | Topic::Check => true,
     };
     let already_sent = |notice: &TopicNotice| {
         before.iter().any(|other| other.topic == notice.topic) && unchanged(notice.topic)
     };
     let minor = |notice: &TopicNotice| notice.topic == Topic::Group && follows_closely(old, new);
-    let of_check = |notice: &TopicNotice| {
-        notice.topic == Topic::Blocked && new.reason_code.is_some_and(gate::has_own_notice)
+    let has_own = |notice: &TopicNotice| {
+        notice.topic == Topic::Blocked
+            && new
+                .reason_code
+                .is_some_and(|it| gate::has_own_notice(it) || it == Reason::RevisionRejected)
     };
     let verdict = gate::notice(old.check.as_ref(), new.check.as_ref()).map(|notice| {
         let Notice { reason, warning, text } = notice;
         TopicNotice { topic: Topic::Check, reason, warning, text }
     });
-    let news =
-        levels(new).into_iter().filter(|it| !already_sent(it) && !minor(it) && !of_check(it));
+    let news = levels(new).into_iter().filter(|it| !already_sent(it) && !minor(it) && !has_own(it));
     verdict.into_iter().chain(news).collect()
 }
 

@@ -23,7 +23,8 @@ pub(super) fn percent(world: &World) -> Percent {
         marked.is_some_and(|it| it.revision == revision) || (reverted && rollout.percent.get() > 0)
     };
     let just_marked = marked.is_some_and(|it| it.is_current);
-    if just_marked || asked_revision(world).is_some_and(goes_back) {
+    let held = world.status.rejected.held().is_some();
+    if just_marked || held || asked_revision(world).is_some_and(goes_back) {
         Percent::ALL
     } else {
         rollout.percent
@@ -61,7 +62,7 @@ pub(super) fn is_superseded(world: &World) -> bool {
 }
 
 /// The StatefulSet's update revision, once the rollout's template has been applied to it.
-fn asked_revision(world: &World) -> Option<&str> {
+pub(super) fn asked_revision(world: &World) -> Option<&str> {
     let (set, applied) = (world.workload.as_ref()?, applied(world)?);
     let current =
         applied.hash == world.rollout.desired_hash && set.generation >= applied.generation;

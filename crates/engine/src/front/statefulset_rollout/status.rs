@@ -3,6 +3,7 @@
 use jiff::Timestamp;
 
 use super::Build;
+use super::repeat::Memory;
 use crate::account::{PodRow, announces_more};
 use crate::front::batch_release::Change;
 use crate::gate::CheckStatus;
@@ -83,6 +84,8 @@ pub struct Status {
     pub stable_revision: String,
     /// `rollbackGeneration`: the generation of the rollback annotation that is in force; 0 if none is.
     pub rollback_generation: i64,
+    /// `rejected` and `rejectedRecord`.
+    pub rejected: Memory,
     /// `history`: the revisions that finished.
     pub history: ReleaseHistory,
     /// `replicas`.

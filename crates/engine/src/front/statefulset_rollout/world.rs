@@ -3,6 +3,7 @@
 use jiff::SignedDuration;
 
 use super::cause::PhaseCause;
+use super::repeat::Repeat;
 use super::status::Status;
 use crate::checkpoint::Checkpoint;
 use crate::explain::{Explain, Explanation, ObjectName, Remedy};
@@ -19,6 +20,8 @@ use crate::world::{
 pub struct World {
     /// The desired state.
     pub rollout: PercentRollout,
+    /// Whether the stored spec has a rejected template. While that is held, `rollout` asks for the stable one.
+    pub repeat: Repeat,
     /// The status as last read. The next status write is conditional on its resourceVersion.
     pub status: Status,
     /// The StatefulSet under that name, if there is one.

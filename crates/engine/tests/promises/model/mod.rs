@@ -246,6 +246,7 @@ impl Cluster {
             pods: self.view.pods.clone(),
             rival: None,
             namesake: None,
+            repeat: Default::default(),
             checks: self.task.checks.clone(),
             rules: self.view.rules.clone(),
             placement: self.view.placement.clone(),
