@@ -12,7 +12,7 @@ use crate::facts::workload::WorkloadFacts;
 use crate::facts::{PercentFacts, decoded};
 use crate::find::FoundRollout;
 use crate::session::escaped;
-use crate::{RefusalReason, Session, VerbError};
+use crate::{RefusalReason, Session, VerbError, rejected};
 
 /// The revisions and recorded releases of a rollout.
 #[derive(Debug, Serialize)]
@@ -38,6 +38,9 @@ pub struct RevisionEntry {
     pub update: bool,
     /// Whether it is the revision that finished last.
     pub stable: bool,
+    /// Whether `onFailure` or an abort took it back, and that is still remembered.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub rejected: bool,
     pub created: Option<Timestamp>,
 }
 
@@ -61,13 +64,13 @@ pub async fn history(session: &Session, found: &FoundRollout) -> Result<History,
         Front::StatefulsetRollout => {
             let facts = PercentFacts::fetch(session, found.raw.clone()).await?;
             let stable = facts.stable();
-            let rows = facts.workload.as_ref().map(|set| revisions(set, stable));
+            let rows = facts.workload.as_ref().map(|set| revisions(found, set, stable));
             History { revisions: rows.unwrap_or_default(), releases: Vec::new() }
         }
         Front::Rollout => {
             let facts = StepsFacts::fetch(session, found.raw.clone()).await?;
             let stable = facts.stable();
-            let rows = facts.workload.as_ref().map(|workload| revisions(workload, stable));
+            let rows = facts.workload.as_ref().map(|workload| revisions(found, workload, stable));
             History {
                 revisions: rows.unwrap_or_default(),
                 releases: releases(session, found).await?,
@@ -84,12 +87,18 @@ pub async fn history(session: &Session, found: &FoundRollout) -> Result<History,
 }
 
 /// The revisions of a workload, newest first.
-pub fn revisions(workload: &WorkloadFacts, stable: Option<&Revision>) -> Vec<RevisionEntry> {
+pub fn revisions(
+    found: &FoundRollout,
+    workload: &WorkloadFacts,
+    stable: Option<&Revision>,
+) -> Vec<RevisionEntry> {
+    let rejected = rejected::of(&found.raw).and_then(|it| rejected::revision(&it, workload));
     let rows = workload.revisions.iter().map(|revision| RevisionEntry {
         revision: revision.number,
         pods: workload.pods.iter().filter(|pod| pod.revision == revision.hash).count(),
         update: revision.hash == workload.update,
         stable: stable == Some(revision),
+        rejected: rejected == Some(revision),
         name: revision.name.clone(),
         version: revision.version.clone(),
         image: revision.image.clone(),

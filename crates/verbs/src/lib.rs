@@ -31,6 +31,7 @@ pub mod name;
 pub mod observe;
 pub mod patch;
 pub mod permission;
+mod rejected;
 pub mod resource;
 pub mod session;
 pub mod sighting;

@@ -15,7 +15,8 @@ use std::collections::BTreeMap;
 
 use api::batches::names::PAUSED;
 use cluster::ownership::{self, COMMAND_MANAGER};
-use cluster::rollback;
+use cluster::{Kind, rollback};
+use engine::rejection::Rejection;
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
@@ -97,6 +98,23 @@ pub fn merge(found: &FoundRollout, body: Value) -> PatchRequest {
     PatchRequest::of_rollout(found, PatchFormat::Merge, body)
 }
 
+/// A merge patch of its workload.
+pub(crate) fn merge_workload(
+    found: &FoundRollout,
+    kind: Kind,
+    workload: &Value,
+    body: Value,
+) -> PatchRequest {
+    let name = workload["metadata"]["name"].as_str().unwrap_or_default();
+    PatchRequest {
+        format: PatchFormat::Merge,
+        path: kind::path_of(kind, workload),
+        title: format!("{} {}/{name}", kind::word(kind), found.namespace),
+        body,
+        before: Some(workload.clone()),
+    }
+}
+
 /// Sets annotations of a rollout.
 pub(crate) fn annotate(
     found: &FoundRollout,
@@ -116,13 +134,10 @@ pub(crate) fn restore(
     set: &WorkloadFacts,
     to: &Revision,
     despite_pause: bool,
+    rejection: Option<&Rejection>,
 ) -> PatchRequest {
-    let to = rollback::Target {
-        revision: &to.name,
-        template: &to.template,
-        despite_pause,
-        rejection: None,
-    };
+    let to =
+        rollback::Target { revision: &to.name, template: &to.template, despite_pause, rejection };
     let body = rollback::statefulset_rollout(&found.raw, &set.raw, to);
     PatchRequest::of_rollout(found, PatchFormat::Json, body)
 }
@@ -185,15 +200,25 @@ pub fn is_release_paused(found: &FoundRollout) -> bool {
 }
 
 /// Replaces the workload's template. `skip_steps` overrides the Rollout's `rollback-in-batch`.
-pub fn template(workload: &WorkloadFacts, template: &Value, skip_steps: bool) -> PatchRequest {
-    let body = rollback::workload(&workload.raw, template, skip_steps, None);
+pub fn template(
+    workload: &WorkloadFacts,
+    template: &Value,
+    skip_steps: bool,
+    rejection: Option<&Rejection>,
+) -> PatchRequest {
+    let body = rollback::workload(&workload.raw, template, skip_steps, rejection);
     PatchRequest::of_workload(workload, PatchFormat::Json, body)
 }
 
 /// Restores a template and hands the workload back, in one update that needs no operator.
-pub fn abort(workload: &WorkloadFacts, template: &Value) -> Result<PatchRequest, VerbError> {
-    let body = cluster::workload::hand_back::abort(workload.kind, &workload.raw, template, None)
-        .map_err(|source| Failed::Undecodable { object: workload.title(), source })?;
+pub fn abort(
+    workload: &WorkloadFacts,
+    template: &Value,
+    rejection: Option<&Rejection>,
+) -> Result<PatchRequest, VerbError> {
+    let body =
+        cluster::workload::hand_back::abort(workload.kind, &workload.raw, template, rejection)
+            .map_err(|source| Failed::Undecodable { object: workload.title(), source })?;
     Ok(PatchRequest::of_workload(workload, PatchFormat::Merge, body))
 }
 

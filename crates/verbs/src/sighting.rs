@@ -65,7 +65,7 @@ impl Sighting {
         Ok(Self { found, facts, denial: None, silence, lone_workload })
     }
 
-    fn workload(&self) -> Option<&Value> {
+    pub(crate) fn workload(&self) -> Option<&Value> {
         self.facts.workload().map(|it| &it.raw).or(self.lone_workload.as_ref())
     }
 
@@ -120,7 +120,7 @@ impl Sighting {
                 json!([generation, canary.canary_revision, canary.step, state, self.attempt()])
             }
             (Action::Approve | Action::SkipChecks | Action::Retry, _) => {
-                json!([generation, self.attempt()])
+                json!([generation, self.attempt(), rollout["status"]["rejected"]])
             }
             (Action::Resume, _) => json!(generation),
             (Action::Pause, _) => json!([spec["pauseRequested"], spec["strategy"]["paused"]]),

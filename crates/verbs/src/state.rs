@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use crate::facts::steps::plan;
 use crate::facts::workload::is_marked;
+use crate::rejected::has_ended;
 use crate::view::Blocked;
 
 /// The state of a Rollout. Numbers are steps, from 1.
@@ -22,6 +23,8 @@ pub enum RolloutState {
     NoWorkload,
     /// Nothing is released.
     Healthy,
+    /// A rejected revision was applied again, and is kept from the Pods.
+    Rejected,
     /// The webhook holds a change that the operator has not seen yet.
     Held,
     /// A release begins.
@@ -70,8 +73,11 @@ impl RolloutState {
         if let Some(blocked) = status.blocked().filter(|it| !is_of_release(it)) {
             return Self::Blocked(blocked.into());
         }
+        let holds = status.rejected.as_ref().is_some_and(|it| it.held);
         match status.known_phase() {
             None => Self::Unseen,
+            Some(Phase::Healthy) if holds && workload.is_some_and(has_ended) => Self::Held,
+            Some(Phase::Healthy) if holds => Self::Rejected,
             Some(Phase::Initial) => Self::NoWorkload,
             // The status is stale after an abort without the operator.
             Some(Phase::Healthy | Phase::Progressing) if workload.is_some_and(is_aborted) => {
@@ -113,6 +119,9 @@ impl RolloutState {
             Self::Blocked(blocked) => format!("a fix: {blocked}"),
             Self::NoWorkload => "the workload, which does not exist".to_owned(),
             Self::Healthy => "the next change of its workload".to_owned(),
+            Self::Rejected => {
+                "another template or a retry: a rejected revision is held back".to_owned()
+            }
             Self::Held => "the operator: a change of the workload is held".to_owned(),
             Self::Beginning => "its first step".to_owned(),
             Self::Updating(step) => format!("the Pods of step {step}"),

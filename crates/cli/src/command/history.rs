@@ -67,6 +67,7 @@ fn revisions(rows: &[RevisionEntry], wide: bool, paint: Paint, now: Timestamp) -
     }
     let cells = |row: &RevisionEntry| -> Vec<Cell> {
         let mark = match (row.update, row.stable) {
+            _ if row.rejected => "rejected",
             (true, true) => "update, stable",
             (true, false) => "update",
             (false, true) => "stable",
@@ -78,7 +79,7 @@ fn revisions(rows: &[RevisionEntry], wide: bool, paint: Paint, now: Timestamp) -
             row.pods.to_string().into(),
             row.created.map(|created| age(created, now)).unwrap_or_default().into(),
             row.image.as_str().into(),
-            toned(Tone::Good, mark),
+            toned(if row.rejected { Tone::Bad } else { Tone::Good }, mark),
         ];
         if wide {
             cells.push(row.name.as_str().into());

@@ -9,11 +9,14 @@ use super::change;
 use crate::exit::CommandResult;
 use crate::out::Out;
 
-/// Retry after failed checks or lost Nodes, or a StatefulsetRollout after a failure or leak
+/// Retry after failed checks, a rollback or lost Nodes, or a StatefulsetRollout after a failure or leak
 ///
 /// A step whose checks failed is watched for a whole duration again. Otherwise a StatefulsetRollout gets a
 /// new rolloutIdentity. A Rollout that is blocked by NodesLost accepts the loss for this revision. A member of a
 /// group that was rolled back automatically gives up its turn.
+///
+/// After a rollback, the rejected revision is forgotten. If it is held, its release starts again. If the template
+/// is the stable one, the next sync by Argo CD or Flux releases it.
 #[derive(clap::Args, Debug)]
 pub(crate) struct RetryArgs {
     #[command(flatten)]

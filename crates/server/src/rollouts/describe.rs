@@ -68,7 +68,8 @@ pub(super) async fn describe(
     };
     let is_troubled = matches!(brief.activity, Activity::Stuck | Activity::Unready);
     let stable = seen.facts.stable();
-    let history = workload.map(|it| history::revisions(it, stable)).unwrap_or_default();
+    let history =
+        workload.map(|it| history::revisions(&seen.found, it, stable)).unwrap_or_default();
     let offered = offers(&seen);
     let needs =
         offered.iter().flat_map(|it| it.needs.iter().map(|need| (action(it.action), need.clone())));

@@ -10,7 +10,7 @@ use engine::history::{NoUndo, ReleaseHistory};
 use serde_json::Value;
 
 use super::rollback::{describe, in_batches, moves, no_stable, no_workload, unsupported};
-use super::{Edit, traffic};
+use super::{Edit, rejection, traffic};
 use crate::facts::revision::Revision;
 use crate::facts::steps::{StepsFacts, plan};
 use crate::facts::workload::{WorkloadFacts, is_marked};
@@ -95,6 +95,11 @@ async fn lower_superseded(session: &Session, workload: &WorkloadFacts) -> Result
 pub(super) fn by_percent(found: &FoundRollout, facts: &PercentFacts) -> Result<Edit, VerbError> {
     let Some(workload) = &facts.workload else { return no_workload(found) };
     let Some(to) = facts.stable() else { return no_stable(found, workload) };
+    // A rollback that is paused still has to be told to go on.
+    let stands_still = facts.rollout.is_paused() && moves(workload, to).0 > 0;
+    if let Some(held) = facts.held().filter(|_| !stands_still) {
+        return Ok(Edit::none(rejection::holding(found, &held)));
+    }
     if facts.current() == Some(to) {
         // A release may have ended without its stranded Pods.
         let stranded =
@@ -112,15 +117,16 @@ pub(super) fn by_percent(found: &FoundRollout, facts: &PercentFacts) -> Result<E
             return Ok(Edit::none(ALREADY));
         }
     }
+    let rejects = rejection::by_percent(facts);
     let (paused, mut message) =
-        (facts.rollout.spec.pause_requested(), going_back(found, workload, to));
+        (facts.rollout.spec.pause_requested(), going_back(found, workload, to, rejects.is_some()));
     if paused {
         message.push_str(&format!(
             ". It stays paused for the next version, until:\n  {}",
             found.command("resume")
         ));
     }
-    Ok(Edit::by(patch::restore(found, workload, to, paused), message))
+    Ok(Edit::by(patch::restore(found, workload, to, paused, rejects.as_ref()), message))
 }
 
 pub(super) fn by_steps(
@@ -132,6 +138,10 @@ pub(super) fn by_steps(
     let state = RolloutState::of(&facts.rollout, Some(&workload.raw));
     // Without an operator the status is stale, and only the workload says whether it is held.
     let direct = operator_down && is_marked(&workload.raw);
+    // Without the operator, a rollback that is under way would never finish.
+    if let Some(held) = facts.held().filter(|_| !direct || state == RolloutState::Rejected) {
+        return Ok(Edit::none(rejection::holding(found, &held)));
+    }
     if !(direct || state.is_in_progress() || state == RolloutState::RollingBack) {
         let current = workload.revision_of(workload.template());
         return no_release(
@@ -147,9 +157,10 @@ pub(super) fn by_steps(
     let current = workload.revision_of(workload.template());
     let before = before.filter(|it| current != Some(it) || state == RolloutState::RollingBack);
     let Some(to) = facts.stable().or(before) else { return no_stable(found, workload) };
-    let mut message = going_back(found, workload, to);
+    let rejects = rejection::by_steps(facts);
+    let mut message = going_back(found, workload, to, rejects.is_some());
     if direct {
-        let request = patch::abort(workload, &to.template)?;
+        let request = patch::abort(workload, &to.template, rejects.as_ref())?;
         message.push_str(&format!(
             ". The operator does not answer, so {} is handed back to its own controller{}",
             workload.title(),
@@ -177,7 +188,7 @@ pub(super) fn by_steps(
     if skip_steps {
         message.push_str(&format!("; its annotation {ROLLBACK_IN_BATCH} does not apply"));
     }
-    Ok(Edit::by(patch::template(workload, &to.template, skip_steps), message))
+    Ok(Edit::by(patch::template(workload, &to.template, skip_steps, rejects.as_ref()), message))
 }
 
 /// Advice on Pods that the workload's controller may not replace after `patch`.
@@ -223,7 +234,12 @@ pub(crate) fn delete_unready(
     needed.then(|| found.kubectl(&[&["delete", "pod"], names.as_slice()].concat()))
 }
 
-fn going_back(found: &FoundRollout, workload: &WorkloadFacts, to: &Revision) -> String {
+fn going_back(
+    found: &FoundRollout,
+    workload: &WorkloadFacts,
+    to: &Revision,
+    rejects: bool,
+) -> String {
     let (moving, all) = moves(workload, to);
     let turn = group::status(&found.raw).filter(|it| it.turn_of_another(&found.name).is_none());
     let then = turn.map_or(String::new(), |it| {
@@ -233,7 +249,12 @@ fn going_back(found: &FoundRollout, workload: &WorkloadFacts, to: &Revision) -> 
             it.name
         )
     });
-    format!("goes back to {} at once; {moving} of {all} Pods are replaced{then}", describe(to))
+    let sync = rejection::sync_advice(found, workload, true).filter(|_| rejects);
+    let sync = sync.map(|it| format!("; {it}")).unwrap_or_default();
+    format!(
+        "goes back to {} at once; {moving} of {all} Pods are replaced{sync}{then}",
+        describe(to)
+    )
 }
 
 fn no_release(

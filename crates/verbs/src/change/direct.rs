@@ -3,7 +3,7 @@
 use cluster::ownership::COMMAND_MANAGER;
 use serde_json::Value;
 
-use super::abort;
+use super::{abort, rejection};
 use crate::facts::kind;
 use crate::facts::steps::StepsFacts;
 use crate::facts::workload::is_marked;
@@ -25,8 +25,11 @@ impl DirectAbort {
         let facts = StepsFacts::fetch(session, found.raw.clone()).await?;
         let held = facts.workload.as_ref().filter(|it| is_marked(&it.raw));
         let Some((held, stable)) = held.zip(facts.stable()) else { return Ok(None) };
-        let (path, request) =
-            (kind::path_of(held.kind, &held.raw), patch::abort(held, &stable.template)?);
+        let rejects = rejection::by_steps(&facts);
+        let (path, request) = (
+            kind::path_of(held.kind, &held.raw),
+            patch::abort(held, &stable.template, rejects.as_ref())?,
+        );
         let workload = session.dry_run().merge(&path, request.body(), &held.title()).await?;
         // Whoever the caller is, it only borrows the fields of Services and routes.
         let mut session = session.clone();

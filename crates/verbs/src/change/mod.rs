@@ -13,6 +13,7 @@ pub mod direct;
 pub mod offer;
 mod pause;
 mod percent;
+mod rejection;
 mod restart;
 mod resume;
 mod retry;
@@ -56,6 +57,7 @@ pub enum RolloutVerb {
     Restart,
     /// Clears a failure of the checks. Without one, starts a StatefulsetRollout again, under an identity made
     /// from the random `seed`. A Rollout accepts lost Nodes, or gives up its turn after a rollback.
+    /// Both forget a rejected revision.
     Retry { seed: u64 },
 }
 
@@ -124,6 +126,12 @@ async fn attempt(
     operator_down: bool,
 ) -> Result<VerbResult, VerbError> {
     let found = find(session, name).await?;
+    if !matches!(
+        verb,
+        RolloutVerb::Pause | RolloutVerb::Resume | RolloutVerb::Abort | RolloutVerb::Retry { .. }
+    ) {
+        rejection::refuse(&found, crate::rejected::held(&found.raw))?;
+    }
     let (action, mut change) = match *verb {
         RolloutVerb::Approve { step } => {
             let check = checks::current(&found)?;
@@ -136,7 +144,10 @@ async fn attempt(
         RolloutVerb::Resume => ("resume", resume::decide(&found)?),
         RolloutVerb::Abort => ("abort", abort::decide(session, &found, operator_down).await?),
         RolloutVerb::Restart => ("restart", restart::decide(session, &found, session.now()).await?),
-        RolloutVerb::Retry { seed } => ("retry", retry::decide(&found, seed)?),
+        RolloutVerb::Retry { seed } => {
+            let workload = retry::workload(session, &found).await?;
+            ("retry", retry::decide(&found, workload.as_ref(), seed)?)
+        }
         RolloutVerb::ApproveUnlessIdle => ("approve", approve::unless_idle(session, &found).await?),
         RolloutVerb::SetPercent(to) => {
             ("approve", percent::decide(&found, to, checks::current(&found)?.as_ref())?)

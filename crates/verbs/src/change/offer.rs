@@ -3,7 +3,7 @@
 //! The token is compared with the very objects that the verb decides on, and its write carries their
 //! resourceVersion. So nothing that was changed in between gets approved or rolled back unseen.
 
-use api::progress::StatefulsetRolloutProgress;
+use api::progress::{RolloutProgress, StatefulsetRolloutProgress};
 use engine::explain::Remedy;
 use engine::front::statefulset_rollout::Phase;
 use engine::quantity::Percent;
@@ -22,7 +22,7 @@ use crate::sighting::Sighting;
 use crate::view::RolloutSummary;
 use crate::view::check::CheckView;
 use crate::warning::Warning;
-use crate::{RefusalReason, Session, VerbError};
+use crate::{RefusalReason, Session, VerbError, group, rejected};
 
 /// What a button does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -188,10 +188,10 @@ fn propose(seen: &Sighting, press: Press<'_>, operator_down: bool) -> Result<Pro
             checks::retry(found, failed)
         }
         (Action::Retry, _) if !may_retry(&seen.facts) => return refuse("has not failed"),
-        (Action::Retry, RolloutSummary::Steps(_)) => retry::decide(found, press.seed)?,
-        (Action::Retry, _) => {
-            reworded(retry::decide(found, press.seed)?, "starts again with the same template")
+        (Action::Retry, RolloutSummary::Percent(it)) if it.rejected.is_none() => {
+            reworded(retry::decide(found, None, press.seed)?, "starts again with the same template")
         }
+        (Action::Retry, _) => retry::decide(found, seen.workload(), press.seed)?,
     };
     let mut writes = edit.writes.into_iter();
     let Some(first) = writes.next() else { return refuse(&edit.message) };
@@ -256,7 +256,13 @@ fn is_under_way(summary: &RolloutSummary) -> bool {
 
 /// The command restarts a StatefulsetRollout in any state. A button is only shown where that helps.
 fn may_retry(facts: &RolloutFacts) -> bool {
-    let RolloutFacts::Percent(facts) = facts else { return true };
+    let facts = match facts {
+        RolloutFacts::Percent(facts) => facts,
+        RolloutFacts::Steps(it) => {
+            return rejected::of(&it.raw).is_none_or(|it| it.held)
+                || group::kept_after_rollback(&RolloutProgress::of(&it.rollout)).is_some();
+        }
+    };
     let status = StatefulsetRolloutProgress::of(&facts.rollout);
     let remedy = status.reason().and_then(Reason::remedy);
     let has_stopped = status.known_phase() == Some(Phase::Failed)

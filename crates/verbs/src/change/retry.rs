@@ -1,17 +1,41 @@
 //! `retry`: a step whose checks failed is watched again, or a rollout starts again under a new identity.
 //! A Rollout accepts the Nodes that its DaemonSet has lost, or gives up the turn that a failure keeps.
+//! After a rollback, both resources forget the rejected revision.
 
+use api::batches::Rollout;
 use api::progress::RolloutProgress;
+use api::rejection::{ANNOTATION, RETRY};
 use cluster::Front;
 use engine::front::rollout::ACCEPT_LOST_NODES;
 use engine::reason::Reason;
-use serde_json::json;
+use engine::rejection::Rejection;
+use serde_json::{Value, json};
 
 use super::{Edit, checks, spec};
-use crate::find::FoundRollout;
-use crate::{RefusalReason, VerbError, group, patch};
+use crate::facts::{decoded, kind};
+use crate::find::{self, FoundRollout};
+use crate::{RefusalReason, Session, VerbError, group, patch, rejected};
 
-pub(super) fn decide(found: &FoundRollout, seed: u64) -> Result<Edit, VerbError> {
+/// A Rollout's workload, if [`decide`] needs it.
+pub(super) async fn workload(
+    session: &Session,
+    found: &FoundRollout,
+) -> Result<Option<Value>, VerbError> {
+    if found.front != Front::Rollout || rejected::of(&found.raw).is_none() {
+        return Ok(None);
+    }
+    let rollout: Rollout = decoded(&found.raw, "rollout")?;
+    find::workload(session, &found.namespace, &rollout.spec.workload_ref).await
+}
+
+pub(super) fn decide(
+    found: &FoundRollout,
+    workload: Option<&Value>,
+    seed: u64,
+) -> Result<Edit, VerbError> {
+    if let Some(rejection) = rejected::of(&found.raw) {
+        return forget(found, workload, &rejection, seed);
+    }
     if let Some(edit) = accept_failure(found, seed) {
         return Ok(edit);
     }
@@ -38,6 +62,46 @@ pub(super) fn decide(found: &FoundRollout, seed: u64) -> Result<Edit, VerbError>
             "never gives up, so there is nothing to retry. To see why it waits:\n  {get}"
         )),
     }
+}
+
+/// Ends a rejection, on the object that has the template.
+fn forget(
+    found: &FoundRollout,
+    workload: Option<&Value>,
+    rejection: &Rejection,
+    seed: u64,
+) -> Result<Edit, VerbError> {
+    let forgets = format!("forgets that revision {} was rejected", rejection.revision);
+    let message = |has_template| match has_template {
+        true => format!("{forgets}, and releases it again"),
+        false => format!(
+            "{forgets}. Its template stays the stable one, so the next sync or apply of that revision releases it"
+        ),
+    };
+    let mut body = json!({"metadata": {"annotations": {ANNOTATION: RETRY}}});
+    if found.front == Front::StatefulsetRollout {
+        body["spec"] = json!({"rolloutIdentity": identity(seed)});
+        return Ok(Edit::by(patch::merge(found, body), message(rejection.held)));
+    }
+    let rollout: Rollout = decoded(&found.raw, "rollout")?;
+    let Some((kind, workload)) = kind::of(&rollout.spec.workload_ref).zip(workload) else {
+        let message = format!(
+            "cannot retry revision {}: its workload does not exist, or may not be read. For details:\n  {}",
+            rejection.revision,
+            found.command("get")
+        );
+        return found.refuse(RefusalReason::NoWorkload, &message);
+    };
+    let write = patch::merge_workload(found, kind, workload, body);
+    let has_template = rejected::has_template(workload);
+    Ok(match accept_failure(found, seed).filter(|_| !has_template) {
+        Some(mut edit) => {
+            edit.writes.push(write);
+            edit.message.push_str(&format!(". It {forgets}, so the next sync releases it"));
+            edit
+        }
+        None => Edit::by(write, message(has_template)),
+    })
 }
 
 /// The failures of a Rollout that wait for a person's word.

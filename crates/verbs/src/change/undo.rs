@@ -2,12 +2,13 @@
 
 use cluster::Front;
 use engine::history::{NoUndo, ReleaseHistory};
+use engine::rejection::Rejection;
 use serde::Serialize;
 
-use super::retry_conflicts;
 use super::rollback::{
     choices, describe, in_batches, moves, no_stable, no_workload, suggest_abort, unsupported,
 };
+use super::{rejection, retry_conflicts};
 use crate::error::Missing;
 use crate::facts::PercentFacts;
 use crate::facts::revision::Revision;
@@ -125,12 +126,24 @@ fn target<'a>(
     }
 }
 
+/// While a revision is held, there is no release to undo, and only `retry` goes to that revision.
+fn refuse_held(
+    found: &FoundRollout,
+    workload: &WorkloadFacts,
+    held: Option<Rejection>,
+    wanted: Option<i64>,
+) -> Result<(), VerbError> {
+    let number = |it: &Rejection| crate::rejected::revision(it, workload).map(|it| it.number);
+    rejection::refuse(found, held.filter(|it| wanted.is_none() || wanted == number(it)))
+}
+
 pub(super) fn by_percent<'a>(
     found: &FoundRollout,
     facts: &'a PercentFacts,
     wanted: Option<i64>,
 ) -> Result<UndoPlan<'a>, VerbError> {
     let Some(workload) = &facts.workload else { return no_workload(found) };
+    refuse_held(found, workload, facts.held(), wanted)?;
     // The stable template at 0% leaves Pods on the rejected version: finish that rollback.
     let unfinished = facts.stable().filter(|stable| {
         facts.current() == Some(stable)
@@ -150,18 +163,22 @@ pub(super) fn by_percent<'a>(
             ),
         );
     }
+    let rejects = rejection::by_percent(facts).filter(|_| facts.stable() == Some(to));
     Ok(UndoPlan {
         workload,
         to,
         from_version: asked.map(|now| api::bedrock::pod_version(now).version).unwrap_or_default(),
         how: "at 100%",
-        writes: vec![patch::restore(found, workload, to, false)],
-        warning: spec.pause_requested().then(|| {
-            format!(
-                "it is paused and replaces no Pod until you resume it:\n  {}",
-                found.command("resume")
-            )
-        }),
+        writes: vec![patch::restore(found, workload, to, false, rejects.as_ref())],
+        warning: spec
+            .pause_requested()
+            .then(|| {
+                format!(
+                    "it is paused and replaces no Pod until you resume it:\n  {}",
+                    found.command("resume")
+                )
+            })
+            .or_else(|| rejection::sync_advice(found, workload, rejects.is_some())),
     })
 }
 
@@ -171,14 +188,16 @@ pub(super) fn by_steps<'a>(
     wanted: Option<i64>,
 ) -> Result<UndoPlan<'a>, VerbError> {
     let Some(workload) = &facts.workload else { return no_workload(found) };
+    refuse_held(found, workload, facts.held(), wanted)?;
     let current = workload.revision_of(workload.template());
     let to = target(found, workload, &facts.history(), current, wanted)?;
     let from_version = api::bedrock::pod_version(workload.template()).version;
     if facts.awaits_target() {
         // The status first: without it the template would begin a release through the steps.
         let mut writes = vec![patch::stable_revision(found, to.short_hash(workload.kind))];
-        writes
-            .extend((current != Some(to)).then(|| patch::template(workload, &to.template, false)));
+        writes.extend(
+            (current != Some(to)).then(|| patch::template(workload, &to.template, false, None)),
+        );
         return Ok(UndoPlan { workload, to, from_version, how: "at once", writes, warning: None });
     }
     if current == Some(to) {
@@ -195,6 +214,7 @@ pub(super) fn by_steps<'a>(
     let in_batches = in_batches(found, workload);
     let back = facts.before_release() == Some(to) || facts.stable() == Some(to);
     let at_once = state.is_in_progress() && back && !in_batches;
+    let rejects = rejection::by_steps(facts).filter(|_| state.is_in_progress() && back);
 
     let (how, warning) = match &state {
         RolloutState::Disabled => (
@@ -225,8 +245,8 @@ pub(super) fn by_steps<'a>(
         to,
         from_version,
         how,
-        writes: vec![patch::template(workload, &to.template, false)],
-        warning,
+        writes: vec![patch::template(workload, &to.template, false, rejects.as_ref())],
+        warning: warning.or_else(|| rejection::sync_advice(found, workload, rejects.is_some())),
     })
 }
 

@@ -25,7 +25,7 @@ use crate::view::batch::BatchSummary;
 use crate::view::percent::PercentView;
 use crate::view::steps::StepsView;
 use crate::warning::operator_silence;
-use crate::{Session, group, patch};
+use crate::{Session, group, patch, rejected};
 
 const GIVE_UP_TURN: &str =
     "pass the turn on (first abort the members that have the same bad change)";
@@ -97,7 +97,13 @@ pub async fn percent(
             next.advance(GIVE_UP_TURN, "retry");
         }
         None if reason == Some(Reason::RolledBack) => {
-            next.advance("clear the failure and stay at the stable revision", "retry");
+            let why = match all.rejected {
+                Some(_) => {
+                    "clear the failure and stay at the stable revision, until a sync brings the rejected one"
+                }
+                None => "clear the failure and stay at the stable revision",
+            };
+            next.advance(why, "retry");
         }
         Some(Remedy::CorrectStatefulSet) => {
             next.kubectl("correct spec.statefulset", &["edit", &found.argument()]);
@@ -134,14 +140,15 @@ pub async fn percent(
         next.inspect(workload, &evidence);
         next.lift(&found.argument(), &all.reason, workload);
     }
-    if remedy == Some(Remedy::RollBackOrRetry) {
+    if remedy == Some(Remedy::RollBackOrRetry) && facts.held().is_none() {
         next.advance("try again once the cause is fixed", "retry");
     }
     next.checks(all.check.as_ref());
+    next.rejected();
     let rolling_back = status
         .conditions
         .get(ConditionKind::RolledBack)
-        .filter(|_| reason != Some(Reason::RolledBack));
+        .filter(|_| !matches!(reason, Some(Reason::RolledBack | Reason::RevisionRejected)));
     let blocked = all.blocked.as_ref().map_or("", |it| it.message.as_str());
     let reported = format!("{} {blocked}", all.reason);
     view.diagnosis = Diagnosis {
@@ -149,6 +156,7 @@ pub async fn percent(
         notes: reverted
             .into_iter()
             .chain(rolling_back.map(|it| it.message.clone()))
+            .chain(rejected::note(&found.raw))
             .chain(evidence::launch(found))
             .collect(),
         next: next.finish(),
@@ -191,7 +199,8 @@ pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFac
     }
     next.traffic(&rollout, &facts.rollout, all);
     let reported = all.blocked.as_ref().map_or(&all.waits_for, |it| &it.message).clone();
-    let mut notes: Vec<String> = evidence::launch(found).into_iter().collect();
+    let mut notes: Vec<String> =
+        evidence::launch(found).into_iter().chain(rejected::note(&found.raw)).collect();
     if let Some(workload) = &facts.workload {
         let reason = all.blocked.as_ref().and_then(Blocked::known_reason);
         next.unblock(reason, workload);
@@ -210,7 +219,7 @@ pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFac
             if let Some(delete) = delete_unready(found, workload, stable, on_delete) {
                 next.push("replace the unready Pods of the aborted version", delete);
             }
-        } else if evidence.has_error()
+        } else if (evidence.has_error() && all.state != RolloutState::Rejected)
             || (all.state == RolloutState::Ending && all.blocked.is_some())
         {
             next.undo(workload, &history, current);
@@ -220,6 +229,7 @@ pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFac
     }
     next.leave_routing(&facts.rollout, all);
     next.checks(all.check.as_ref());
+    next.rejected();
     if group::kept_after_rollback(&RolloutProgress::of(&facts.rollout)).is_some() {
         next.advance(GIVE_UP_TURN, "retry");
     }

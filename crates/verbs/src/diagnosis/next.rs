@@ -151,6 +151,16 @@ impl<'a> NextSteps<'a> {
         }
     }
 
+    /// The way past a held revision. The better one, a change in Git, is no command.
+    pub(super) fn rejected(&mut self) {
+        if crate::rejected::held(&self.found.raw).is_some() {
+            self.advance(
+                "release the rejected revision again, if it is not to blame (else fix it in Git)",
+                "retry",
+            );
+        }
+    }
+
     /// The ways past checks that have failed or come to no conclusion.
     pub(super) fn checks(&mut self, check: Option<&CheckView>) {
         use analysis::Reason::{BadQuery, NoData, NotConfigured};

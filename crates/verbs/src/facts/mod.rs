@@ -12,6 +12,7 @@ pub mod workload;
 
 use api::bedrock::StatefulsetRollout;
 use engine::history::ReleaseHistory;
+use engine::rejection::Rejection;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
@@ -67,11 +68,22 @@ impl PercentFacts {
         let marked = self.rollout.rollback().is_some_and(|mark| {
             mark.revision == revision.name && (applied || mark.is_current(&self.rollout))
         });
-        self.current() == Some(revision) && (marked || self.rollout.spec.percent() == 100)
+        self.current() == Some(revision)
+            && (marked || self.held().is_some() || self.rollout.spec.percent() == 100)
     }
 
-    /// The revision of the rollout's template; `None` while the template is new.
+    /// The rejection whose template the spec has.
+    pub(crate) fn held(&self) -> Option<Rejection> {
+        let is_seen =
+            self.raw["status"]["observedGeneration"] == self.raw["metadata"]["generation"];
+        crate::rejected::held(&self.raw).filter(|_| is_seen)
+    }
+
+    /// The revision that is rolled out; `None` while the template is new.
     pub(crate) fn current(&self) -> Option<&Revision> {
+        if self.held().is_some() {
+            return self.stable();
+        }
         self.workload.as_ref()?.revision_of(self.rollout.spec.statefulset.template()?)
     }
 }

@@ -7,6 +7,7 @@ use cluster::Front;
 use engine::front::rollout::{ConditionKind, Phase};
 use engine::history::ReleaseHistory;
 use engine::reason::Reason;
+use engine::rejection::Rejection;
 use serde_json::Value;
 
 use super::revision::Revision;
@@ -57,6 +58,12 @@ impl StepsFacts {
     /// The revision that finished last, if the cluster still has it.
     pub fn stable(&self) -> Option<&Revision> {
         self.workload.as_ref()?.revision(self.history().stable()?)
+    }
+
+    /// The rejection that is held, unless the workload shows that it has just ended.
+    pub(crate) fn held(&self) -> Option<Rejection> {
+        let ended = self.workload.as_ref().is_some_and(|it| crate::rejected::has_ended(&it.raw));
+        crate::rejected::held(&self.raw).filter(|_| !ended)
     }
 
     /// Whether the Rollout waits to be told which revision is stable.

@@ -19,6 +19,7 @@ use api::progress::{Condition, Reported};
 use cluster::Front;
 use engine::Named;
 use engine::reason::Reason;
+use engine::rejection::Rejection;
 use serde::{Serialize, Serializer};
 
 use self::batch::BatchSummary;
@@ -154,6 +155,12 @@ pub struct Blocked {
 }
 
 impl Blocked {
+    /// The block of a rejected revision, if it is held.
+    pub(crate) fn by_hold(rejected: Option<&Rejection>) -> Option<Self> {
+        let message = rejected.filter(|it| it.held)?.message();
+        Some(Self { reason: Some(Reported::Known(Reason::RevisionRejected)), message })
+    }
+
     /// The reason, if there is one that this version knows.
     pub fn known_reason(&self) -> Option<Reason> {
         self.reason.as_ref()?.known()

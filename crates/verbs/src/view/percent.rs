@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use api::bedrock::StatefulsetRollout;
 use api::group::GroupStatus;
 use api::progress::{Reported, StatefulsetRolloutProgress};
+use api::rejection::RejectedStatus;
 use cluster::Front;
 use engine::account::PodState;
 use engine::front::statefulset_rollout::Phase;
@@ -60,6 +61,9 @@ pub struct PercentSummary {
     /// The checks of the current or last step, with their last looks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub check: Option<CheckView>,
+    /// The revision that `onFailure` or an abort took back.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rejected: Option<Box<RejectedStatus>>,
     pub created: Option<Timestamp>,
     /// Problems that the phase does not show.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -124,6 +128,7 @@ impl PercentSummary {
             ready_replicas: counts.ready.into(),
             available_replicas: counts.available.into(),
             leaked_replicas: counts.leaked.into(),
+            rejected: status.rejected.as_ref().map(|it| Box::new(it.into())),
             group: status.group.clone().map(Box::new),
             stranded_replicas: stranded.as_ref().map(|it| it.count),
             domain: status.domain.clone(),
@@ -131,7 +136,10 @@ impl PercentSummary {
             rollout_identity: spec.rollout_identity().to_owned(),
             generation,
             observed_generation,
-            blocked: status.blocked().map(Blocked::from),
+            blocked: status
+                .blocked()
+                .map(Blocked::from)
+                .or_else(|| Blocked::by_hold(status.rejected.as_ref())),
             check: status.check.clone().map(|it| CheckView::of(it, meta)),
             warnings: warning::of_percent(&status),
             is_partial: spec.percent() < 100

@@ -5,6 +5,7 @@ use api::batches::traffic::Share;
 use api::bedrock::pod_version;
 use api::group::GroupStatus;
 use api::progress::{BatchReleaseProgress, Reported, RolloutProgress};
+use api::rejection::RejectedStatus;
 use cluster::workload::hand_back::is_aborted;
 use cluster::{Front, Kind};
 use engine::front::rollout::{BatchMessage, Phase, Reason, StepState};
@@ -93,6 +94,9 @@ pub struct StepsSummary {
     /// The checks of the current or last step, with their last looks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub check: Option<CheckView>,
+    /// The revision that `onFailure` or an abort took back.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rejected: Option<Box<RejectedStatus>>,
     pub created: Option<Timestamp>,
     /// Problems that the phase does not show.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -143,7 +147,10 @@ impl StepsSummary {
         );
         let blocked = match &state {
             RolloutState::Blocked(blocked) => Some(blocked.clone()),
-            _ => held(&status).or(status.stuck()).map(Blocked::from),
+            _ => held(&status)
+                .or(status.stuck())
+                .map(Blocked::from)
+                .or_else(|| Blocked::by_hold(status.rejected.as_ref())),
         };
         let routes = rollout.status.as_ref().is_some_and(|it| it.traffic.is_some());
         let awaited = traffic::awaited(&state, &status, routes);
@@ -161,6 +168,7 @@ impl StepsSummary {
             waits_for(&state, canary.batch.as_ref(), held)
         };
         let summary = Self {
+            rejected: status.rejected.as_ref().map(|it| Box::new(it.into())),
             group: status.group.clone().map(Box::new),
             stranded_replicas: status.stranded().map(|it| it.count),
             aborted: state == RolloutState::RollingBack && workload.is_some_and(is_aborted),
@@ -291,7 +299,11 @@ impl StepsSummary {
 
     /// The phase, or `Unseen` before the first reconcile.
     pub fn phase_word(&self) -> &str {
-        if self.aborted { "Aborted" } else { self.phase.as_ref().map_or("Unseen", Reported::name) }
+        match self.state {
+            _ if self.aborted => "Aborted",
+            RolloutState::Rejected => "Rejected",
+            _ => self.phase.as_ref().map_or("Unseen", Reported::name),
+        }
     }
 }
 

@@ -102,6 +102,9 @@ pub fn check_goals(rollout: &StatefulsetRollout, goals: &[Goal]) -> WaitState {
             all.generation, all.observed_generation
         ));
     }
+    if let Some(held) = Blocked::by_hold(status.rejected.as_ref()) {
+        return WaitState::Failed(held.to_string());
+    }
     // The Pods that an automatic rollback updates are no progress towards the goal. A template that is still
     // being applied may be a fix, though.
     if let Some(rollback) =

@@ -8,11 +8,12 @@ use serde_json::Value;
 use super::{Goal, WaitState};
 use crate::facts::kind;
 use crate::facts::steps::plan;
+use crate::rejected::has_ended;
 use crate::state::RolloutState;
 use crate::view::batch::BatchSummary;
 use crate::view::plan::sizes;
 use crate::view::steps::StepsSummary;
-use crate::view::{name_of, traffic};
+use crate::view::{Blocked, name_of, traffic};
 
 /// How a wait treats the unready Pods that a step tolerates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -64,6 +65,14 @@ pub fn check_goals(
     }
     if let Some(unseen) = all.unseen() {
         return WaitState::Waiting(format!("the operator has not seen {unseen} yet"));
+    }
+    if let Some(held) = Blocked::by_hold(RolloutProgress::of(rollout).rejected.as_ref()) {
+        return match workload.is_some_and(has_ended) {
+            true => {
+                WaitState::Waiting("the operator has not seen the end of the hold yet".to_owned())
+            }
+            false => WaitState::Failed(held.to_string()),
+        };
     }
     if let Some(state) = WaitState::of_checks(all.check.as_ref()) {
         return state;

@@ -6,6 +6,7 @@ mod adopt;
 mod find;
 mod fleet;
 mod patch;
+mod rejected;
 mod session;
 mod state;
 mod view;

@@ -1,0 +1,81 @@
+//! What the verbs do about a rejected revision: record it, or refuse to pass over its hold.
+
+use cluster::Front;
+use cluster::cached::event::one_line;
+use cluster::ownership::last_syncer;
+use cluster::rollback::{ROLLOUT_TEMPLATE, WORKLOAD_TEMPLATE};
+use engine::history::ReleaseHistory;
+use engine::rejection::{ABORTED, Rejection};
+use serde_json::Value;
+
+use crate::facts::PercentFacts;
+use crate::facts::revision::Revision;
+use crate::facts::steps::StepsFacts;
+use crate::facts::workload::WorkloadFacts;
+use crate::find::FoundRollout;
+use crate::state::RolloutState;
+use crate::{RefusalReason, VerbError};
+
+/// What the abort of a StatefulsetRollout rejects.
+pub(super) fn by_percent(facts: &PercentFacts) -> Option<Rejection> {
+    let (set, current) = (facts.workload.as_ref()?, facts.current());
+    let template = facts.rollout.spec.statefulset.template()?;
+    let name = current.map(|it| it.name.as_str());
+    is_new(&facts.history(), current).then(|| aborted(set, name, template))
+}
+
+/// What the abort of a Rollout rejects.
+pub(super) fn by_steps(facts: &StepsFacts) -> Option<Rejection> {
+    let workload = facts.workload.as_ref()?;
+    let current = workload.revision_of(workload.template());
+    // Until the operator sees a change, the status names the revision before it.
+    let is_seen = RolloutState::of(&facts.rollout, Some(&workload.raw)) != RolloutState::Held;
+    let release = facts.rollout.status.as_ref().and_then(|it| it.release()).filter(|_| is_seen);
+    let name = release.map(|it| it.canary_revision.as_str());
+    let name = name.or(current.map(|it| it.short_hash(workload.kind)));
+    is_new(&facts.history(), current).then(|| aborted(workload, name, workload.template()))
+}
+
+/// Cancelling the way back to a revision that finished says nothing against that revision.
+fn is_new(history: &ReleaseHistory, current: Option<&Revision>) -> bool {
+    !current.is_some_and(|it| history.finished.iter().any(|name| it.is_called(name)))
+}
+
+/// A template that has no revision yet goes by its version.
+fn aborted(workload: &WorkloadFacts, revision: Option<&str>, template: &Value) -> Rejection {
+    let version = api::bedrock::pod_version(template).version;
+    Rejection::new(revision.unwrap_or(&version), ABORTED, workload.read_at)
+}
+
+/// What the next sync does with a rollback, if Argo CD or Flux applies the template.
+pub(super) fn sync_advice(
+    found: &FoundRollout,
+    workload: &WorkloadFacts,
+    rejects: bool,
+) -> Option<String> {
+    let syncer = match found.front {
+        Front::StatefulsetRollout => last_syncer(&found.raw, ROLLOUT_TEMPLATE),
+        Front::Rollout | Front::BatchRelease => last_syncer(&workload.raw, WORKLOAD_TEMPLATE),
+    }?;
+    let then = match rejects {
+        true => "it is held back and the rollout reads as failed",
+        false => "it is released again",
+    };
+    Some(format!("when {syncer} applies this version again, {then}, so revert or fix it in Git"))
+}
+
+/// Refuses a verb that has no meaning, or would release the revision, while it is `held`.
+pub(super) fn refuse(found: &FoundRollout, held: Option<Rejection>) -> Result<(), VerbError> {
+    held.map_or(Ok(()), |it| found.refuse(RefusalReason::WrongState, &holding(found, &it)))
+}
+
+/// The hold with its cause and the ways on, as a sentence without its subject.
+pub(super) fn holding(found: &FoundRollout, held: &Rejection) -> String {
+    format!(
+        "keeps the stable revision and holds back revision {}, which was rejected: {}\nRevert or fix it in \
+         Git. To release it again instead:\n  {}",
+        held.revision,
+        one_line(&held.cause),
+        found.command("retry")
+    )
+}
