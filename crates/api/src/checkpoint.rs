@@ -2,33 +2,59 @@
 
 use engine::analysis::Reason;
 use engine::checkpoint::{CheckedStep, Checkpoint, UnfinishedRelease};
+use engine::gate::Past;
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use crate::gate::{Baseline, RejectedTime};
 use crate::history::HistoryStatus;
 
 /// The name of the annotation.
 pub const ANNOTATION: &str = "sluice.dev/checkpoint";
 
 #[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 struct StoredCheckpoint {
     history: HistoryStatus,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     release: Option<StoredRelease>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     check: Option<StoredCheck>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    last_checked: Option<StoredPast>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    follows_rejection: bool,
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct StoredPast {
+    pod_revision: String,
+    stable_revision: String,
+    started_at: Timestamp,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    ended_at: Option<Timestamp>,
+    duration_seconds: u32,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    baseline: Option<Baseline>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    rejected: Vec<RejectedTime>,
 }
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct StoredCheck {
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    name: String,
     revision: String,
     step: u32,
     started_at: Timestamp,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     failure: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    retried_at: Option<Timestamp>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -43,7 +69,8 @@ struct StoredRelease {
 /// The checkpoint of a rollout. A damaged one counts as none, and the operator writes it again.
 pub fn read(metadata: &ObjectMeta) -> Option<Checkpoint> {
     let text = metadata.annotations.as_ref()?.get(ANNOTATION)?;
-    let StoredCheckpoint { history, release, check } = serde_json::from_str(text).ok()?;
+    let StoredCheckpoint { history, release, check, last_checked, follows_rejection } =
+        serde_json::from_str(text).ok()?;
     // The status that it becomes has 32-bit integers, and would be refused for good.
     if release.as_ref().is_some_and(|it| i32::try_from(it.step.max(it.initial_replicas)).is_err()) {
         return None;
@@ -55,12 +82,23 @@ pub fn read(metadata: &ObjectMeta) -> Option<Checkpoint> {
         initial_replicas: it.initial_replicas,
     });
     let check = check.map(|it| CheckedStep {
+        name: it.name,
         revision: it.revision,
         step: it.step,
         started_at: it.started_at,
+        retried_at: it.retried_at,
         failure: it.failure.as_deref().and_then(Reason::of),
     });
-    Some(Checkpoint { history: (&history).into(), release, check })
+    let last_checked = last_checked.map(|it| Past {
+        pod_revision: it.pod_revision,
+        stable_revision: it.stable_revision,
+        started_at: it.started_at,
+        ended_at: it.ended_at,
+        duration_seconds: it.duration_seconds,
+        baseline: it.baseline.as_ref().map(Into::into),
+        rejected: it.rejected.iter().map(Into::into).collect(),
+    });
+    Some(Checkpoint { history: (&history).into(), release, check, last_checked, follows_rejection })
 }
 
 /// The value of the annotation.
@@ -72,12 +110,24 @@ pub fn text(checkpoint: &Checkpoint) -> String {
         initial_replicas: it.initial_replicas,
     });
     let check = checkpoint.check.clone().map(|it| StoredCheck {
+        name: it.name,
         revision: it.revision,
         step: it.step,
         started_at: it.started_at,
+        retried_at: it.retried_at,
         failure: it.failure.map(|reason| reason.name().to_owned()),
     });
-    json!(StoredCheckpoint { history: (&checkpoint.history).into(), release, check }).to_string()
+    let last_checked = checkpoint.last_checked.clone().map(|it| StoredPast {
+        pod_revision: it.pod_revision,
+        stable_revision: it.stable_revision,
+        started_at: it.started_at,
+        ended_at: it.ended_at,
+        duration_seconds: it.duration_seconds,
+        baseline: it.baseline.as_ref().map(Into::into),
+        rejected: it.rejected.iter().map(Into::into).collect(),
+    });
+    let (history, follows_rejection) = ((&checkpoint.history).into(), checkpoint.follows_rejection);
+    json!(StoredCheckpoint { history, release, check, last_checked, follows_rejection }).to_string()
 }
 
 #[cfg(test)]
@@ -95,6 +145,12 @@ mod tests {
             "history": {"finished": ["v1"], "attempted": "v2"},
             "release": {"revision": "v2", "stableRevision": "v1", "step": 2, "initialReplicas": 6},
             "check": {"revision": "v2", "step": 2, "startedAt": "2026-01-01T10:00:00Z", "failure": "BeyondLimit"},
+            "followsRejection": true,
+            "lastChecked": {
+                "podRevision": "v2", "stableRevision": "v1", "startedAt": "2026-01-01T10:00:00Z",
+                "durationSeconds": 600, "baseline": {"pods": ["web-0"], "compared": []},
+                "rejected": [{"until": "2026-01-01T09:00:00Z"}],
+            },
         });
         let checkpoint = read(&annotated(&stored.to_string())).unwrap();
         assert_eq!(checkpoint.history.stable(), Some("v1"));

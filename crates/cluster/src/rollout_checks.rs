@@ -14,7 +14,6 @@ use kube::Client;
 use tracing::info;
 
 use crate::cached::check::CachedCheck;
-use crate::cached::meta::Meta;
 use crate::caches::Caches;
 use crate::key::Key;
 use crate::subject::{Front, Subject};
@@ -33,9 +32,9 @@ pub(crate) struct RolloutChecks {
 }
 
 impl RolloutChecks {
-    /// Notes which RolloutCheck a subject names. `meta` is `None` if the subject is gone.
-    pub(crate) fn note(&mut self, subject: &Subject, meta: Option<&Meta>) {
-        match meta.and_then(|meta| api::checks::named(&meta.annotations)) {
+    /// Notes which RolloutCheck a subject needs.
+    pub(crate) fn note(&mut self, subject: &Subject, name: Option<&str>) {
+        match name {
             Some(name) => {
                 self.named_by.insert(subject.clone(), Key::new(&subject.key.namespace, name))
             }
@@ -64,6 +63,11 @@ impl RolloutChecks {
             }
         };
         Some(Err(format!("RolloutCheck {key} {problem}")))
+    }
+
+    /// Identifies the spec of this name, if there is one.
+    pub(crate) fn hash(&self, key: &Key) -> Option<String> {
+        self.table.get(key).map(|it| it.hash.clone())
     }
 
     /// Stores an update, and returns the subjects for which it changes anything.

@@ -152,7 +152,7 @@ where
     woken.insert(subject.clone(), if changed { Trigger::Changed } else { Trigger::Event });
     stores.forget_written::<T>(&change.key);
     if T::FRONT != Front::BatchRelease {
-        stores.rollout_checks.note(&subject, new.map(|it| &it.meta));
+        stores.note_rollout_check(&subject, new.map(|it| &it.meta));
     }
     match (old, new) {
         (_, None) => stores.placement_changes.forget(&subject),

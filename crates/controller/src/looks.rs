@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use cluster::Subject;
 use cluster::observe::checks::Wanted;
-use engine::analysis::{Answer, Spec, Variables, judge};
-use engine::gate::Reading;
+use engine::analysis::{Answer, Pod, Spec, Step, Variables, judge, needs_answer};
+use engine::gate::{Reading, Watch};
 use futures::FutureExt;
 use futures::stream::{FuturesUnordered, StreamExt};
 use jiff::Timestamp;
@@ -64,6 +64,7 @@ struct Looker<'a> {
 struct LastLook {
     wanted: Wanted,
     at: Timestamp,
+    earlier_pods: Vec<Pod>,
     answers: Vec<Answer>,
 }
 
@@ -75,7 +76,7 @@ impl Looker<'_> {
             let pause = self.due(&wanted).duration_since(clock.now());
             if !pause.is_positive() {
                 let uid = wanted.uid.clone();
-                let reading = self.look(wanted).await;
+                let Some(reading) = self.look(wanted).await else { continue };
                 triggers.caches.report_look(uid, reading);
                 triggers.wake(self.subject.clone());
                 continue;
@@ -105,19 +106,25 @@ impl Looker<'_> {
         }
     }
 
-    async fn look(&mut self, wanted: Wanted) -> Reading {
+    /// `None` if the status has just moved on.
+    async fn look(&mut self, wanted: Wanted) -> Option<Reading> {
         let Context { triggers, clock, .. } = self.context;
         let (watch, now) = (wanted.watch.clone(), clock.now());
         let spec = match wanted.spec.clone() {
             Ok(spec) => spec,
             Err(why) => {
-                self.last = Some(LastLook { wanted, at: now, answers: Vec::new() });
-                return Reading::not_configured(watch, why, now);
+                self.last = Some(LastLook {
+                    wanted,
+                    at: now,
+                    earlier_pods: Vec::new(),
+                    answers: Vec::new(),
+                });
+                return Some(Reading::not_configured(watch, why, now));
             }
         };
         let at = latest_look(&spec, now);
-        let (step, lacks_pods) = triggers.caches.watched_step(&wanted);
-        let answers = match self.last.take().filter(|last| last.serves(&wanted, at)) {
+        let (step, lacks_pods) = triggers.caches.watched_step(&self.subject, &watch)?;
+        let answers = match self.last.take().filter(|last| last.serves(&wanted, &step, at)) {
             Some(last) => last.answers,
             None => {
                 let (workload, calls) =
@@ -137,12 +144,13 @@ impl Looker<'_> {
             }
         };
         let look = judge(&spec, &step, &answers, at);
-        self.last = Some(LastLook { wanted, at, answers });
         let mut reading = Reading::new(watch, &spec, look, clock.now());
+        reading.spec_hash.clone_from(&wanted.spec_hash);
         if lacks_pods {
-            reading.hold_for_missing_pods();
+            reading.hold_for_missing_pods(&spec, &step);
         }
-        reading
+        self.last = Some(LastLook { wanted, at, earlier_pods: step.earlier_pods(), answers });
+        Some(reading)
     }
 
     fn report_outages(&self, spec: &Spec, answers: &[Answer]) {
@@ -164,10 +172,14 @@ impl Looker<'_> {
 }
 
 impl LastLook {
-    /// A step that is reached between two looks is judged again, but nobody is asked twice.
-    fn serves(&self, wanted: &Wanted, at: Timestamp) -> bool {
+    /// A step that is reached, routed or approved between two looks is judged again, but nobody is asked twice.
+    fn serves(&self, wanted: &Wanted, step: &Step, at: Timestamp) -> bool {
+        let Watch { reached_at, traffic, awaits_approval, .. } = self.wanted.watch;
         let mut same = wanted.clone();
-        same.watch.reached_at = self.wanted.watch.reached_at;
-        (self.at, &self.wanted) == (at, &same) && !self.answers.contains(&Answer::NotAsked)
+        same.watch = Watch { reached_at, traffic, awaits_approval, ..same.watch };
+        let mut answers = wanted.spec.iter().flat_map(|spec| &spec.checks).zip(&self.answers);
+        (self.at, &self.wanted) == (at, &same)
+            && self.earlier_pods == step.earlier_pods()
+            && answers.all(|(check, it)| *it != Answer::NotAsked || !needs_answer(check, step))
     }
 }

@@ -4,6 +4,7 @@
 use jiff::Timestamp;
 
 use crate::analysis::Reason;
+use crate::gate::{CheckStatus, Past};
 use crate::history::ReleaseHistory;
 
 /// What a rollout needs to go on after it has lost its status.
@@ -15,17 +16,25 @@ pub struct Checkpoint {
     pub release: Option<UnfinishedRelease>,
     /// The step that is being checked.
     pub check: Option<CheckedStep>,
+    /// The last release that was checked, which may still go on.
+    pub last_checked: Option<Past>,
+    /// Whether the release before `release` was rolled back or superseded.
+    pub follows_rejection: bool,
 }
 
 /// Where the checks of a release stand.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CheckedStep {
+    /// The RolloutCheck.
+    pub name: String,
     /// The revision that is released.
     pub revision: String,
     /// The step's index or percent.
     pub step: u32,
     /// Until when only the stable version ran. A later time would make a regression look usual.
     pub started_at: Timestamp,
+    /// When a failure of this revision was last cleared.
+    pub retried_at: Option<Timestamp>,
     /// Why the step has failed, if it has.
     pub failure: Option<Reason>,
 }
@@ -44,6 +53,20 @@ pub struct UnfinishedRelease {
 }
 
 impl Checkpoint {
+    /// That of a status. The last checked release stays as it is `stored` while the status has no checks.
+    pub(crate) fn of(
+        history: &ReleaseHistory,
+        check: Option<&CheckStatus>,
+        stored: Option<&Self>,
+    ) -> Self {
+        Self {
+            history: history.clone(),
+            check: check.and_then(CheckStatus::checkpoint),
+            last_checked: check.map(CheckStatus::past).or_else(|| stored?.last_checked.clone()),
+            ..Self::default()
+        }
+    }
+
     /// Whether it describes this workload. One from an old saved file knows neither the template nor the
     /// revision of any Pod, and would send Pods back to a version of long ago.
     pub(crate) fn fits(

@@ -99,12 +99,16 @@ impl Watched {
 
     /// The step for the look `at`; `None` if there is neither a checked release nor a Pod.
     pub fn step(&self, spec: &Spec, at: Timestamp) -> Option<(Step, Basis)> {
-        let Some(CheckStatus { watch, .. }) = &self.status else {
+        let Some(status) = &self.status else {
             let running = self.unchecked_release(at).map(|step| (step, Basis::Pods));
             return running.or_else(|| self.pretended_release(spec, at));
         };
-        let (started_at, reached_at) = (watch.started_at, watch.reached_at);
-        Some((Step { started_at, reached_at, pods: self.pods_of(watch) }, Basis::Status))
+        Some((self.checked_step(status), Basis::Status))
+    }
+
+    fn checked_step(&self, status: &CheckStatus) -> Step {
+        let WorkloadFacts { pods, serving_since, .. } = &self.workload;
+        status.step(pods.iter().map(|pod| (pod, serving_since.get(&pod.name).copied())))
     }
 
     /// The look as the operator would record it, which holds some of the checks that the samples alone skip.
@@ -113,7 +117,7 @@ impl Watched {
         let WorkloadFacts { sets, pods, read_at, .. } = &self.workload;
         let mut reading = Reading::new(status.watch.clone(), spec, look, *read_at);
         if lacks_pods(self.workload.replicas().into(), sets, pods) {
-            reading.hold_for_missing_pods();
+            reading.hold_for_missing_pods(spec, &self.checked_step(&status));
         }
         // The looks that follow a decision are not missed.
         if status.state == State::Decided { reading.look } else { status.without_outages(&reading) }
@@ -142,7 +146,12 @@ impl Watched {
         let ready = || times.iter().flatten().copied();
         let started_at = ready().min().unwrap_or(at);
         let reached_at = ready().max().filter(|_| !times.contains(&None));
-        (1..pods.len()).contains(&times.len()).then_some(Step { started_at, reached_at, pods })
+        (1..pods.len()).contains(&times.len()).then_some(Step {
+            started_at,
+            reached_at,
+            pods,
+            ..Step::default()
+        })
     }
 
     /// The last Pod by name was updated just long enough ago for every check to have its window.
@@ -152,10 +161,14 @@ impl Watched {
         let pod = |(name, _, since): (&str, &str, Option<Timestamp>)| {
             let updated = name == last;
             let ready_since = if updated { Some(at) } else { since.map(|since| since.min(at)) };
-            Pod { name: name.to_owned(), updated, ready_since }
+            Pod { name: name.to_owned(), updated, ready_since, first_ready: None }
         };
-        let step =
-            Step { started_at: at, reached_at: Some(at), pods: self.pods().map(pod).collect() };
+        let step = Step {
+            started_at: at,
+            reached_at: Some(at),
+            pods: self.pods().map(pod).collect(),
+            ..Step::default()
+        };
         let younger = self.pods().filter(|(.., since)| *since > Some(at)).count();
         Some((step, Basis::Pretended { pod: last.to_owned(), at, younger }))
     }

@@ -1,7 +1,9 @@
 //! A rollout's side of its checks: the annotations that steer them, and `status.check`.
 
+mod inputs;
 mod status;
 
+pub use inputs::{Baseline, ReadyPod, RejectedTime, Routed};
 pub use status::{CheckRecord, CheckStatus, PastLook, Waiver};
 
 use std::collections::BTreeMap;
@@ -16,16 +18,16 @@ pub const NOTE_ANNOTATION: &str = "sluice.dev/skip-check-note";
 /// Clears the failure of the attempt that it names by `status.check.since`.
 pub const RETRY_ANNOTATION: &str = "sluice.dev/retry-check";
 
-/// What a rollout's annotations ask for; `None` if they name no RolloutCheck.
-pub fn request(rollout: &ObjectMeta) -> Option<Request> {
-    let annotations = rollout.annotations.as_ref()?;
+/// What a rollout's annotations ask for.
+pub fn request(rollout: &ObjectMeta) -> Request {
+    let Some(annotations) = &rollout.annotations else { return Request::default() };
     let value = |name| annotations.get(name).filter(|it: &&String| !it.is_empty());
-    Some(Request {
-        name: crate::checks::named(annotations)?.to_owned(),
+    Request {
+        name: crate::checks::named(annotations).map(str::to_owned),
         skip: value(SKIP_ANNOTATION).cloned(),
         note: value(NOTE_ANNOTATION).cloned(),
         retry: value(RETRY_ANNOTATION).and_then(|it| it.parse().ok()),
-    })
+    }
 }
 
 /// The annotations that waive the step of `check`.

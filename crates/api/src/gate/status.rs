@@ -6,6 +6,7 @@ use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::{Baseline, ReadyPod, RejectedTime, Routed};
 use crate::batches::schema;
 use crate::checks::CheckReport;
 use crate::narrow;
@@ -76,6 +77,27 @@ pub struct CheckStatus {
     /// A value of sluice.dev/skip-check that was meant for an earlier release, until it is removed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub inherited_skip: Option<String>,
+    /// The step's routing, if the Rollout has trafficRoutings.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub traffic: Option<Routed>,
+    /// True if a person has yet to decide what follows the step.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub awaits_approval: Option<bool>,
+    /// What stands in for the stable Pods.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub baseline: Option<Baseline>,
+    /// When Pods of rejected versions ran. No history has these times.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub rejected: Vec<RejectedTime>,
+    /// Up to 50 updated Pods that have been ready.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub ready_pods: Vec<ReadyPod>,
+    /// How often this step has lost the Pods that it had watched longest.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replacements: Option<i64>,
+    /// Identifies the RolloutCheck's spec, as of the latest look.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub spec_hash: Option<String>,
 }
 
 /// A time without progress.
@@ -144,6 +166,8 @@ impl CheckStatus {
                 started_at: self.started_at,
                 reached_at: self.reached_at,
                 retried_at: self.retried_at,
+                traffic: self.traffic.as_ref().map(Into::into),
+                awaits_approval: self.awaits_approval == Some(true),
             },
             state: State::of(&self.state)
                 .filter(|state| known || *state == State::Closed)
@@ -163,6 +187,11 @@ impl CheckStatus {
             waiver: self.waiver.clone().map(|Waiver { note }| gate::Waiver { note }),
             ended_at: self.ended_at,
             inherited_skip: self.inherited_skip.clone(),
+            baseline: self.baseline.as_ref().map(Into::into),
+            rejected: self.rejected.iter().map(Into::into).collect(),
+            ready_pods: self.ready_pods.iter().map(Into::into).collect(),
+            spec_hash: self.spec_hash.clone(),
+            replacements: self.replacements.map_or(0, narrow),
         }
     }
 }
@@ -226,6 +255,13 @@ impl From<&gate::CheckStatus> for CheckStatus {
             waiver: status.waiver.clone().map(|gate::Waiver { note }| Waiver { note }),
             ended_at: status.ended_at,
             inherited_skip: status.inherited_skip.clone(),
+            traffic: watch.traffic.as_ref().map(Into::into),
+            awaits_approval: watch.awaits_approval.then_some(true),
+            baseline: status.baseline.as_ref().map(Into::into),
+            rejected: status.rejected.iter().map(Into::into).collect(),
+            ready_pods: status.ready_pods.iter().map(Into::into).collect(),
+            spec_hash: status.spec_hash.clone(),
+            replacements: (status.replacements > 0).then_some(status.replacements.into()),
         }
     }
 }

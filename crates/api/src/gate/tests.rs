@@ -18,6 +18,10 @@ fn stored() -> Value {
         "durationSeconds": 600, "earliestPassAt": "2026-01-01T10:14:00Z", "inconclusiveLooks": 1,
         "answeredSince": "2026-01-01T10:02:00Z", "stall": {"seconds": 90, "progress": 3},
         "waiver": {"note": "known"}, "endedAt": "2026-01-01T10:20:00Z", "inheritedSkip": "v2/1",
+        "traffic": {"routing": "Weighted", "percent": 5, "since": "2026-01-01T10:02:00Z"},
+        "awaitsApproval": true, "baseline": {"pods": ["web-0"], "compared": ["errors"]},
+        "rejected": [{"until": "2026-01-01T09:00:00Z"}, {"from": "2026-01-01T09:50:00Z"}],
+        "readyPods": [{"name": "web-1", "at": "2026-01-01T10:02:00Z"}], "replacements": 2, "specHash": "7f",
     })
 }
 
@@ -46,13 +50,14 @@ fn the_annotations_name_one_step_and_one_attempt() {
     let mut annotations = skip(&check, "known");
     annotations.extend(retry(&check));
     let mut metadata = ObjectMeta { annotations: Some(annotations), ..ObjectMeta::default() };
-    assert_eq!(request(&metadata), None, "it names no RolloutCheck");
+    let unnamed = request(&metadata);
     metadata.annotations.get_or_insert_default().insert(CHECK_ANNOTATION.into(), "web".into());
     let asked = Request {
-        name: "web".into(),
+        name: Some("web".into()),
         skip: Some("v2/2".into()),
         note: Some("known".into()),
         retry: Some(check.watch.since),
     };
-    assert_eq!(request(&metadata), Some(asked));
+    assert_eq!(request(&metadata), asked);
+    assert_eq!(unnamed, Request { name: None, ..asked });
 }

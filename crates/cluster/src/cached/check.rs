@@ -20,6 +20,8 @@ pub(crate) struct CachedCheck {
     resource_version: String,
     /// Without the webhook an invalid one can be stored.
     pub(crate) spec: Result<Arc<Spec>, String>,
+    /// Of the spec as it is stored, so that another version of the operator gets the same.
+    pub(crate) hash: String,
 }
 
 #[derive(Default, Deserialize)]
@@ -31,6 +33,7 @@ struct Raw {
 
 impl From<Raw> for CachedCheck {
     fn from(Raw { metadata, spec }: Raw) -> Self {
+        let hash = api::canonical::fingerprint(&spec);
         let spec = RolloutCheckSpec::deserialize(spec).map_err(|error| error.to_string());
         let spec =
             spec.and_then(|it| it.to_engine().map_err(|it| format!("{}: {}", it.path, it.message)));
@@ -38,6 +41,7 @@ impl From<Raw> for CachedCheck {
             key: metadata.key(),
             resource_version: metadata.resource_version,
             spec: spec.map(Arc::new),
+            hash,
         }
     }
 }
@@ -59,6 +63,6 @@ impl Row for CachedCheck {
     }
 
     fn is_equivalent(&self, other: &Self) -> bool {
-        self.spec == other.spec
+        self.hash == other.hash
     }
 }

@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use engine::analysis::{Pod, Spec, Step};
+use engine::analysis::{Spec, Step};
 use engine::gate::{CheckRecord, CheckStatus, Watch};
 use engine::world::{self, Uid};
 use jiff::Timestamp;
 
 use crate::cached::CachedReplicaSet;
+use crate::cached::meta::Meta;
 use crate::caches::{Caches, Stores};
 use crate::key::Key;
 use crate::subject::{Front, Subject, WorkloadKey};
@@ -25,6 +26,8 @@ pub struct Wanted {
     pub watch: Watch,
     /// Its RolloutCheck, or what is wrong with that.
     pub spec: Result<Arc<Spec>, String>,
+    /// Identifies that spec.
+    pub spec_hash: Option<String>,
 }
 
 /// By the name of a check: the times of its recorded looks, and whether its number was above zero. For a `url`
@@ -47,17 +50,21 @@ impl Caches {
         let stores = self.lock();
         let (uid, workload, status) = stores.check_status(subject)?;
         let watch = status.wanted()?.clone();
-        let spec = stores.rollout_checks.spec(&Key::new(&subject.key.namespace, &watch.name))?;
-        Some(Wanted { uid: Uid::from(uid), workload: workload.clone(), watch, spec })
+        let (checks, key) = (&stores.rollout_checks, Key::new(&subject.key.namespace, &watch.name));
+        let (spec, spec_hash) = (checks.spec(&key)?, checks.hash(&key));
+        Some(Wanted { uid: Uid::from(uid), workload: workload.clone(), watch, spec, spec_hash })
     }
 
-    /// The step with its Pods as they are now, and whether the workload lacks any.
-    pub fn watched_step(&self, Wanted { workload, watch, .. }: &Wanted) -> (Step, bool) {
+    /// The step with its Pods as they are now, and whether the workload lacks any. `None` if the status has moved on.
+    pub fn watched_step(&self, subject: &Subject, watch: &Watch) -> Option<(Step, bool)> {
         let stores = self.lock();
+        let (_, workload, status) =
+            stores.check_status(subject).filter(|it| it.2.watch == *watch)?;
         let workload = Snapshot::of(&stores, workload);
-        let pods = workload.as_ref().map(|it| watched_pods(&stores, it, watch)).unwrap_or_default();
-        let step = Step { started_at: watch.started_at, reached_at: watch.reached_at, pods };
-        (step, workload.as_ref().is_none_or(|it| is_short(&stores, it)))
+        let seen = || workload.iter().flat_map(|it| &it.pods);
+        let pods = Vec::from_iter(seen().map(|it| stores.on_its_node(&it.pod)));
+        let step = status.step(pods.iter().zip(seen().map(|it| it.serving_since())));
+        Some((step, workload.as_ref().is_none_or(|it| is_short(it, &pods))))
     }
 
     /// Nobody can be asked what a URL answered earlier, so that comes from the status.
@@ -66,19 +73,11 @@ impl Caches {
     }
 }
 
-/// A Pod without a working Node has no data, and that is not its revision's fault.
-fn watched_pods(stores: &Stores, workload: &Snapshot<'_>, watch: &Watch) -> Vec<Pod> {
-    let staying = workload.pods.iter().filter(|seen| seen.pod.deletion.is_none());
-    let staying = staying.filter(|seen| !stores.on_its_node(&seen.pod).is_lost());
-    staying.filter_map(|it| watch.pod(&it.pod.name, &it.pod.revision, it.serving_since())).collect()
-}
-
-fn is_short(stores: &Stores, workload: &Snapshot<'_>) -> bool {
+fn is_short(workload: &Snapshot<'_>, pods: &[world::Pod]) -> bool {
     let daemons = u64::from(workload.seen.status.desired_number_scheduled);
     let replicas = workload.spec()["replicas"].as_u64().unwrap_or(daemons);
     let sets = workload.sets.iter().copied().chain(workload.canary_set());
-    let pods: Vec<_> = workload.pods.iter().map(|seen| stores.on_its_node(&seen.pod)).collect();
-    lacks_pods(replicas, sets, &pods)
+    lacks_pods(replicas, sets, pods)
 }
 
 /// Whether a workload's controller has Pods to create. With a surge, ReplicaSets want more than their Deployment.
@@ -94,6 +93,16 @@ pub fn lacks_pods<'a>(
 }
 
 impl Stores {
+    /// Notes the RolloutCheck that a rollout names, or that binds it all the same. `meta` is `None` if it is gone.
+    pub(crate) fn note_rollout_check(&mut self, subject: &Subject, meta: Option<&Meta>) {
+        let named = meta.and_then(|meta| api::checks::named(&meta.annotations));
+        let name = named.map(str::to_owned).or_else(|| {
+            let (.., status) = self.check_status(subject)?;
+            status.is_binding().then_some(status.watch.name)
+        });
+        self.rollout_checks.note(subject, name.as_deref());
+    }
+
     /// A rollout's UID, workload and `status.check`, including our last write.
     fn check_status(&self, subject: &Subject) -> Option<(&str, &WorkloadKey, CheckStatus)> {
         let (meta, workload, check) = match subject.front {

@@ -6,6 +6,7 @@ use engine::world::Uid;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
 use crate::caches::{Caches, Stores};
+use crate::key::Key;
 
 impl Caches {
     /// Stores a rollout's look. Report every look: readings expire.
@@ -25,7 +26,13 @@ impl Stores {
     /// What the rollout with this metadata asks of checks, and its latest look.
     pub(crate) fn checks(&self, rollout: &ObjectMeta) -> Checks {
         let request = api::gate::request(rollout);
-        let uid = rollout.uid.as_deref().filter(|_| request.is_some()).map(Uid::from);
-        Checks { request, reading: uid.and_then(|uid| self.readings.looks.get(&uid)).cloned() }
+        let named = rollout.namespace.as_ref().zip(request.name.as_ref());
+        let key = named.map(|(namespace, name)| Key::new(namespace, name));
+        let uid = rollout.uid.as_deref().map(Uid::from);
+        Checks {
+            request,
+            spec_hash: key.and_then(|key| self.rollout_checks.hash(&key)),
+            reading: uid.and_then(|uid| self.readings.looks.get(&uid)).cloned(),
+        }
     }
 }

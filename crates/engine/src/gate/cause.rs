@@ -11,17 +11,29 @@ causes! {
 
     FirstLook { name: String } => Reason::WaitingForChecks,
         "waiting for a first look at RolloutCheck {name}";
-    Watching { name: String, until: Option<Timestamp> } => Reason::WaitingForChecks,
-        "RolloutCheck {name} is watching the updated Pods{}",
-        until.map(|at| format!(" until {at:.0} at least")).unwrap_or_default();
+    Watching { name: String, until: Option<Timestamp>, replacements: u32 } => Reason::WaitingForChecks,
+        "RolloutCheck {name} is watching the updated Pods{}{}",
+        until.map(|at| format!(" until {at:.0} at least")).unwrap_or_default(),
+        replaced(*replacements);
     Passed { name: String, detail: String } => Reason::WaitingForChecks,
         "RolloutCheck {name} passed: {detail}";
     Skipped { name: String, detail: String } => Reason::WaitingForChecks,
         "RolloutCheck {name} is skipped: {detail}";
-    Inconclusive { name: String, detail: String } => Reason::CheckInconclusive,
-        "RolloutCheck {name} is inconclusive: {detail}";
+    Inconclusive { name: String, detail: String, replacements: u32 } => Reason::CheckInconclusive,
+        "RolloutCheck {name} is inconclusive: {detail}{}", replaced(*replacements);
     Failed { name: String, detail: String } => Reason::CheckFailed,
         "RolloutCheck {name} failed: {detail}";
+}
+
+/// Short lives do not add up to a pass: they would hide a fault that takes time to show.
+fn replaced(times: u32) -> String {
+    if times < 2 {
+        return String::new();
+    }
+    format!(
+        "; the updated Pods were replaced {times} times in this step, as scaling does, and a pass needs \
+         the same Pods for a whole duration, so keep the replicas steady or shorten durationSeconds"
+    )
 }
 
 impl CheckCause {

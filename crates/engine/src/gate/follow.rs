@@ -15,12 +15,21 @@ const NOTE_LIMIT: usize = 500;
 impl CheckStatus {
     /// Takes in the annotations and the latest look. A second call changes nothing.
     pub(crate) fn follow(&mut self, checks: &Checks, now: Timestamp) {
-        let Some(request) = checks.request.as_ref().filter(|_| self.is_open()) else { return };
+        if !self.is_open() {
+            return;
+        }
+        let request = &checks.request;
         if request.retry == Some(self.watch.since) {
             self.retry(now);
         }
-        if self.state != State::Decided && self.watch.name != request.name {
-            self.watch.name.clone_from(&request.name);
+        if self.rests_on_another_spec(checks) {
+            self.state = State::Looking;
+            self.renew(now);
+        }
+        if let Some(name) = request.name.as_ref().filter(|it| **it != self.watch.name)
+            && self.state != State::Decided
+        {
+            self.watch.name.clone_from(name);
             self.checks.clear();
             self.renew(now);
         }
@@ -58,6 +67,14 @@ impl CheckStatus {
         self.taken_at.unwrap_or(watch.since).checked_add(patience).ok()
     }
 
+    /// Whether looks have cleared the step for good, and the RolloutCheck was edited since.
+    fn rests_on_another_spec(&self, checks: &Checks) -> bool {
+        let by_looks = self.taken_at.is_some() && self.waiver.is_none();
+        let hashes = self.spec_hash.as_ref().zip(checks.spec_hash.as_ref());
+        let is_cleared = self.state == State::Decided && !self.has_failed();
+        is_cleared && by_looks && hashes.is_some_and(|(judged, current)| judged != current)
+    }
+
     fn is_news(&self, reading: &Reading) -> bool {
         // A failure counts even if a pause overtook it.
         let failed = reading.look.verdict() == Verdict::Failed;
@@ -69,7 +86,11 @@ impl CheckStatus {
 
     fn record(&mut self, reading: &Reading) {
         let look = self.without_outages(reading);
-        let (at, verdict) = (look.at, look.verdict());
+        let (at, mut verdict) = (look.at, look.verdict());
+        self.add_compared(look.compared);
+        if !self.watch.has_terms_of(&reading.watch) {
+            verdict = verdict.min(Verdict::Watching);
+        }
         let mut before = std::mem::take(&mut self.checks);
         let record = |result: &CheckResult| {
             let same = before.iter_mut().find(|it| it.result.name == result.name);
@@ -89,8 +110,14 @@ impl CheckStatus {
         (self.verdict, self.at, self.taken_at) = (verdict, Some(at), Some(reading.taken_at));
         self.duration_seconds = reading.duration_seconds;
         self.earliest_pass = reading.earliest_pass;
+        self.spec_hash.clone_from(&reading.spec_hash);
         if verdict == Verdict::Failed {
             self.state = State::Decided;
+            // Otherwise a retry without stable Pods would skip the check that has failed.
+            if let Some(baseline) = &mut self.baseline {
+                let failed = || look.checks.iter().filter(|it| it.verdict == Verdict::Failed);
+                baseline.compared.retain(|name| failed().all(|it| it.name != *name));
+            }
         }
     }
 
@@ -103,7 +130,28 @@ impl CheckStatus {
         let note = request.note.as_ref().map(|it| it.chars().take(NOTE_LIMIT).collect::<String>());
         let why = note.as_ref().map(|note| format!(", with the note: {note}")).unwrap_or_default();
         let message = format!("overridden while it was {}{why}", self.verdict.name());
-        self.declare(Verdict::Skipped, Reason::Overridden, &message);
+        self.overrule(&message, note);
+    }
+
+    /// Ends the checks of a rollout that names none any more, unless they are binding. What frees a binding step
+    /// must be `stored` first, so that people see it.
+    pub(crate) fn withdraw(&mut self, stored: Option<&Self>, now: Timestamp) {
+        if !self.is_open() || self.is_binding() || stored.is_some_and(Self::is_binding) {
+            return;
+        }
+        if self.state != State::Decided {
+            let verdict = self.verdict.name();
+            let message = format!(
+                "the annotation sluice.dev/check was removed while it was {verdict}, so the release goes on \
+                 unchecked."
+            );
+            self.overrule(&message, None);
+        }
+        self.close(false, now);
+    }
+
+    fn overrule(&mut self, message: &str, note: Option<String>) {
+        self.declare(Verdict::Skipped, Reason::Overridden, message);
         (self.state, self.waiver) = (State::Decided, Some(Waiver { note }));
         self.inconclusive_looks = 0;
     }

@@ -7,14 +7,21 @@
 mod cause;
 mod follow;
 mod notice;
+mod past;
+mod pods;
+mod release;
 mod skips;
 mod status;
 mod steps;
+mod terms;
 mod watch;
 
 pub(crate) use cause::CheckCause;
 pub use notice::changed;
 pub(crate) use notice::{has_own_notice, notice};
+pub use past::{Past, RejectedTime};
+pub use pods::ReadyPod;
+pub(crate) use release::Release;
 pub use status::{CheckRecord, CheckStatus, PastLook, Stall, State, Waiver};
-pub(crate) use steps::Release;
+pub use terms::Routed;
 pub use watch::{Checks, Reading, Request, Watch};

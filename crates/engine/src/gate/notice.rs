@@ -18,7 +18,7 @@ pub fn changed(old: Option<&CheckStatus>, new: Option<&CheckStatus>) -> Option<V
 /// The Event for the change from `old` to `new`.
 pub(crate) fn notice(old: Option<&CheckStatus>, new: Option<&CheckStatus>) -> Option<Notice> {
     let (verdict, new) = (changed(old, new)?, new?);
-    let retried = new.watch.retried_at > old.and_then(|old| old.watch.retried_at);
+    let retried = old.is_some_and(|old| new.watch.retried_at > old.watch.retried_at);
     Some(Notice {
         reason: format!("Check{}", if retried { "Retried" } else { verdict.name() }),
         warning: verdict <= Verdict::Inconclusive || new.waiver.is_some(),

@@ -5,17 +5,25 @@ use jiff::SignedDuration;
 
 use super::follow::STALE_LOOKS;
 use super::{CheckStatus, Reading};
-use crate::analysis::{CheckResult, Look, Reason, Verdict};
+use crate::analysis::{CheckResult, Look, Reason, Spec, Step, Verdict};
 
 impl Reading {
     /// The look was taken while the workload lacked Pods. One of those may be the last stable Pod, on its way
-    /// back from an eviction, so no comparison is skipped for the lack of one.
-    pub fn hold_for_missing_pods(&mut self) {
+    /// back from an eviction, so no comparison is skipped for the lack of one, or passes by the history.
+    pub fn hold_for_missing_pods(&mut self, spec: &Spec, step: &Step) {
+        if step.pods.iter().any(|pod| !pod.updated) {
+            return;
+        }
         let (verdict, reason) = match self.earliest_pass {
             Some(at) if at <= self.look.at => (Verdict::Inconclusive, Reason::NoData),
             _ => (Verdict::Watching, Reason::Collecting),
         };
-        for check in self.look.checks.iter_mut().filter(|it| it.reason == Reason::NoStablePods) {
+        let waits = |it: &CheckResult| match it.reason {
+            Reason::OtherStep | Reason::NoTraffic => false,
+            reason => reason == Reason::NoBaseline || it.verdict.lets_step_end(),
+        };
+        let results = spec.checks.iter().zip(&mut self.look.checks);
+        for (_, check) in results.filter(|(asked, it)| asked.is_comparison() && waits(it)) {
             let name = &check.name;
             let message = format!(
                 "{name} has no stable Pod to compare with, and waits for the Pods that the workload lacks."

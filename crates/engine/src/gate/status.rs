@@ -2,8 +2,8 @@
 
 use jiff::Timestamp;
 
-use super::{CheckCause, Watch};
-use crate::analysis::{CheckResult, Number, Reason, Verdict};
+use super::{CheckCause, ReadyPod, RejectedTime, Watch};
+use crate::analysis::{Baseline, CheckResult, Number, Reason, Verdict};
 use crate::names::names;
 
 names!(
@@ -15,7 +15,7 @@ names!(
         Paused,
         /// The step's verdict is final.
         Decided,
-        /// The release is over. Its last verdict stays for people to read.
+        /// The release is over, or goes on unchecked. Its last verdict stays for people to read.
         Closed,
     }
 );
@@ -51,6 +51,17 @@ pub struct CheckStatus {
     pub ended_at: Option<Timestamp>,
     /// A value of the skip annotation that was meant for an earlier release or attempt, until it is removed.
     pub inherited_skip: Option<String>,
+    /// What stands in for the stable Pods. `None` if an older operator began the release, or an older CRD drops it.
+    /// Neither Pods nor terms are recorded then, because that CRD would drop them at each write.
+    pub baseline: Option<Baseline>,
+    /// When Pods of rejected versions ran, oldest first.
+    pub rejected: Vec<RejectedTime>,
+    /// Updated Pods that have been ready.
+    pub ready_pods: Vec<ReadyPod>,
+    /// How often this step has lost the Pods that it had watched longest.
+    pub replacements: u32,
+    /// Identifies the RolloutCheck's spec, as of the latest look.
+    pub spec_hash: Option<String>,
 }
 
 /// What the progress deadline had counted when the checks stopped the Pods.
@@ -128,6 +139,17 @@ impl CheckStatus {
         self.is_open() && self.verdict == Verdict::Failed
     }
 
+    /// Whether it holds the step even if the rollout names no RolloutCheck any more: a failure does, and so does
+    /// its retry.
+    pub fn is_binding(&self) -> bool {
+        self.has_failed() || (self.watch.retried_at.is_some() && self.holds_step())
+    }
+
+    /// Whether it would mislead during a release without checks, which may repeat the `same_revision`.
+    pub(crate) fn is_left_over(&self, same_revision: bool) -> bool {
+        !(self.is_open() || (same_revision && self.verdict.lets_step_end()))
+    }
+
     /// Whether the step may end, and the `stored` status says so too. Otherwise the next step would replace a
     /// pass before anybody has seen it.
     pub(crate) fn is_cleared_in(&self, stored: Option<&Self>) -> bool {
@@ -135,9 +157,11 @@ impl CheckStatus {
         !self.holds_step() && stored.is_some_and(agrees)
     }
 
-    /// The first check that has the step's verdict.
+    /// The first check that has the step's verdict. A skipped comparison can outweigh a pass.
     pub fn worst(&self) -> Option<&CheckResult> {
-        self.checks.iter().map(|it| &it.result).min_by_key(|it| it.verdict)
+        self.checks.iter().map(|it| &it.result).min_by_key(|it| {
+            (it.verdict != self.verdict, it.verdict, it.reason == Reason::OtherStep)
+        })
     }
 
     /// The verdict and its cause, in words.
@@ -149,11 +173,18 @@ impl CheckStatus {
         let name = self.watch.name.clone();
         let said = |it: &CheckResult| it.message.trim_end_matches('.').to_owned();
         let detail = self.worst().map(said).unwrap_or_default();
+        let replacements = self.replacements;
         match self.verdict {
             Verdict::Failed => CheckCause::Failed { name, detail },
-            Verdict::Inconclusive => CheckCause::Inconclusive { name, detail },
+            Verdict::Inconclusive => {
+                let lacks_data = self.worst().is_some_and(|it| it.reason == Reason::NoData);
+                let replacements = if lacks_data { replacements } else { 0 };
+                CheckCause::Inconclusive { name, detail, replacements }
+            }
             Verdict::Watching if self.taken_at.is_none() => CheckCause::FirstLook { name },
-            Verdict::Watching => CheckCause::Watching { name, until: self.earliest_pass },
+            Verdict::Watching => {
+                CheckCause::Watching { name, until: self.earliest_pass, replacements }
+            }
             Verdict::Passed => CheckCause::Passed { name, detail },
             Verdict::Skipped => CheckCause::Skipped { name, detail },
         }

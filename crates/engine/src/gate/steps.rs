@@ -2,21 +2,10 @@
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::{CheckStatus, Request, State, Watch};
-use crate::analysis::{Reason, Spec, Verdict};
+use super::past::Start;
+use super::{CheckStatus, Release, Request, State, Watch};
+use crate::analysis::{CheckResult, Reason, Routing, Spec, Verdict};
 use crate::checkpoint::CheckedStep;
-
-/// For how many durations after a rollback the history would still show the rejected version.
-const HISTORY_DURATIONS: i64 = 3;
-
-/// A release that is checked.
-pub(crate) struct Release<'a> {
-    pub(crate) revision: &'a str,
-    pub(crate) pod_revision: &'a str,
-    pub(crate) stable_revision: &'a str,
-    /// When its oldest Pod was created, if it has any already.
-    pub(crate) first_pod: Option<Timestamp>,
-}
 
 impl CheckStatus {
     /// The checks of a release's first step. `previous` are those of the release before.
@@ -28,21 +17,20 @@ impl CheckStatus {
         now: Timestamp,
     ) -> Self {
         let since = after(previous.map(|it| it.watch.since), now);
-        let kept = previous.and_then(|it| it.start_for(release, now));
+        let start = Start::of(previous, release, now);
         let of_revision = |skip: &String| {
             skip.rsplit_once('/').is_some_and(|(revision, _)| revision == release.revision)
         };
         Self {
             watch: Watch {
-                name: request.name.clone(),
+                name: request.name.clone().unwrap_or_default(),
                 revision: release.revision.to_owned(),
                 pod_revision: release.pod_revision.to_owned(),
                 stable_revision: release.stable_revision.to_owned(),
                 step,
                 since,
-                started_at: kept.unwrap_or(whole(release.first_pod.map_or(now, |at| at.min(now)))),
-                reached_at: None,
-                retried_at: None,
+                started_at: start.at,
+                ..Watch::default()
             },
             state: State::Looking,
             verdict: Verdict::Watching,
@@ -58,52 +46,82 @@ impl CheckStatus {
             waiver: None,
             ended_at: None,
             inherited_skip: request.skip.clone().filter(of_revision),
+            baseline: Some(start.baseline),
+            rejected: start.rejected,
+            ready_pods: Vec::new(),
+            replacements: 0,
+            spec_hash: None,
         }
     }
 
-    /// Its `startedAt`, if the time since does not show the stable version of `next`.
-    fn start_for(&self, next: &Release<'_>, now: Timestamp) -> Option<Timestamp> {
-        let history = i64::from(self.duration_seconds) * HISTORY_DURATIONS;
-        let recent = |end| now.duration_since(end) <= SignedDuration::from_secs(history);
-        (self.watch.stable_revision == next.stable_revision && self.ended_at.is_none_or(recent))
-            .then_some(self.watch.started_at)
-    }
-
-    /// The checks of a rollout that has lost its status. A pass is lost with it, and a failure is not.
+    /// The checks of a rollout that has lost its status. A pass is lost with it, and a failure is not. `None`
+    /// if the rollout names no RolloutCheck and they are not binding.
     pub(crate) fn restore(
         stored: &CheckedStep,
         request: &Request,
         release: &Release<'_>,
         now: Timestamp,
-    ) -> Self {
+    ) -> Option<Self> {
         let mut status = Self::begin(None, request, release, stored.step, now);
         (status.watch.started_at, status.inherited_skip) = (stored.started_at, None);
+        status.watch.name = request.name.as_ref().unwrap_or(&stored.name).clone();
+        status.watch.retried_at = stored.retried_at;
+        status.baseline = release.stored.and_then(|it| it.baseline.clone());
+        status.rejected = release.stored.map(|it| it.rejected.clone()).unwrap_or_default();
         if let Some(reason) = stored.failure {
             let message = "its numbers were lost with the rollout's status.";
             status.declare(Verdict::Failed, reason, message);
             status.state = State::Decided;
         }
-        status
+        (request.name.is_some() || status.is_binding()).then_some(status)
     }
 
     /// What [`Self::restore`] needs.
     pub(crate) fn checkpoint(&self) -> Option<CheckedStep> {
         self.is_open().then(|| CheckedStep {
+            name: self.watch.name.clone(),
             revision: self.watch.revision.clone(),
             step: self.watch.step,
             started_at: self.watch.started_at,
+            retried_at: self.watch.retried_at,
             failure: self.worst().filter(|_| self.has_failed()).map(|it| it.reason),
         })
     }
 
     /// Goes to another step, which needs a verdict of its own. A failure comes along.
     pub(crate) fn enter(&mut self, step: u32, request: &Request, now: Timestamp) {
+        if !self.holds_step() {
+            self.add_compared(self.answered());
+        }
         self.renumber(step, request);
+        self.replacements = 0;
+        if let Some(traffic) = &mut self.watch.traffic {
+            (traffic.since, traffic.diverged_at) = (None, None);
+        }
         (self.watch.reached_at, self.earliest_pass) = (None, None);
         if !self.has_failed() {
             (self.state, self.waiver) = (State::Looking, None);
             self.renew(now);
         }
+    }
+
+    /// The checks that this step has passed, or that a person has gone on without. Under weights a regression can
+    /// hide in the unequal load, so only the looks can tell.
+    fn answered(&self) -> Vec<String> {
+        let routing = self.watch.traffic.map(|it| it.routing);
+        let is_answered = |it: &&CheckResult| match it.verdict {
+            Verdict::Passed => !matches!(routing, Some(Routing::Weighted(1..=99))),
+            _ => matches!(it.reason, Reason::Overridden | Reason::NoStablePods),
+        };
+        let results = self.checks.iter().map(|it| &it.result);
+        results.filter(is_answered).map(|it| it.name.clone()).collect()
+    }
+
+    pub(super) fn add_compared(&mut self, names: Vec<String>) {
+        let Some(baseline) = &mut self.baseline else { return };
+        baseline.compared.extend(names);
+        baseline.compared.sort();
+        baseline.compared.dedup();
     }
 
     /// Gives the step another number. The override of a step that was left does not apply again.
@@ -176,11 +194,12 @@ impl CheckStatus {
     pub(crate) fn close(&mut self, returning: bool, now: Timestamp) {
         self.state = State::Closed;
         self.inherited_skip = None;
+        self.ready_pods.clear();
         self.ended_at = (!returning).then(|| self.ended_at.unwrap_or(whole(now)));
     }
 }
 
-fn whole(time: Timestamp) -> Timestamp {
+pub(super) fn whole(time: Timestamp) -> Timestamp {
     Timestamp::from_second(time.as_second()).unwrap_or(time)
 }
 

@@ -2,14 +2,17 @@
 
 use jiff::Timestamp;
 
+use super::Routed;
 use crate::analysis::{CheckResult, Look, Pod, Reason, Spec, Verdict};
 use crate::label;
 
 /// The part of a front's world that concerns checks.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Checks {
-    /// `None` if the rollout names no RolloutCheck.
-    pub request: Option<Request>,
+    /// The rollout's annotations.
+    pub request: Request,
+    /// Identifies the spec of the RolloutCheck that they name, if it exists.
+    pub spec_hash: Option<String>,
     /// The latest look, which may be that of an earlier step.
     pub reading: Option<Reading>,
 }
@@ -17,8 +20,8 @@ pub struct Checks {
 /// What a rollout's annotations ask for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Request {
-    /// The RolloutCheck.
-    pub name: String,
+    /// The RolloutCheck, if they name one.
+    pub name: Option<String>,
     /// The [`Watch::id`] of the step to waive.
     pub skip: Option<String>,
     /// Why it is waived.
@@ -48,6 +51,10 @@ pub struct Watch {
     pub reached_at: Option<Timestamp>,
     /// When a failure of this revision was last cleared.
     pub retried_at: Option<Timestamp>,
+    /// `None` if the rollout routes no requests.
+    pub traffic: Option<Routed>,
+    /// Whether a person has yet to decide what follows the step.
+    pub awaits_approval: bool,
 }
 
 impl Watch {
@@ -61,6 +68,7 @@ impl Watch {
             name: name.to_owned(),
             updated,
             ready_since,
+            first_ready: None,
         })
     }
 
@@ -88,13 +96,24 @@ pub struct Reading {
     pub duration_seconds: u32,
     /// The first look that can pass, once the step is reached.
     pub earliest_pass: Option<Timestamp>,
+    /// The [`Checks::spec_hash`] that the look followed.
+    pub spec_hash: Option<String>,
 }
 
 impl Reading {
     /// A look that followed `spec`.
     pub fn new(watch: Watch, spec: &Spec, look: Look, now: Timestamp) -> Self {
-        let earliest_pass = watch.reached_at.map(|at| spec.earliest_pass(at));
-        Self { watch, taken_at: now, look, duration_seconds: spec.duration_seconds, earliest_pass }
+        let mut spec = spec.clone();
+        spec.checks.retain(|check| check.applies_to(watch.step));
+        let earliest_pass = watch.steady_since().map(|at| spec.earliest_pass(at));
+        Self {
+            watch,
+            taken_at: now,
+            look,
+            duration_seconds: spec.duration_seconds,
+            earliest_pass,
+            spec_hash: None,
+        }
     }
 
     /// There is no RolloutCheck to follow. Its name stands in for those of its checks.
@@ -104,9 +123,10 @@ impl Reading {
         Self {
             watch,
             taken_at: now,
-            look: Look { at: now, checks },
+            look: Look { at: now, checks, ..Look::default() },
             duration_seconds: Spec::default().duration_seconds,
             earliest_pass: None,
+            spec_hash: None,
         }
     }
 }

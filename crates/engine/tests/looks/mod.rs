@@ -43,12 +43,23 @@ pub(crate) struct Looks {
 impl Looks {
     /// Those of a rollout that has the annotation.
     pub(crate) fn asked() -> Self {
-        let request = Some(Request { name: "slo".into(), ..Request::default() });
-        Self { checks: Checks { request, reading: None }, ..Self::default() }
+        let request = Request { name: Some("slo".into()), ..Request::default() };
+        Self {
+            checks: Checks { request, spec_hash: Some("first".into()), reading: None },
+            ..Self::default()
+        }
     }
 
     fn request(&mut self) -> &mut Request {
-        self.checks.request.as_mut().expect("it has the annotation")
+        &mut self.checks.request
+    }
+
+    pub(crate) fn annotate(&mut self, named: bool) {
+        self.request().name = named.then(|| "slo".into());
+    }
+
+    pub(crate) fn edit_spec(&mut self) {
+        self.checks.spec_hash = Some("edited".into());
     }
 
     pub(crate) fn skip(&mut self, check: &CheckStatus) {
@@ -94,8 +105,9 @@ impl Looks {
             ..CheckResult::without_numbers("cpu", verdict, reason, message)
         };
         let spec = Spec { duration_seconds: 10, ..Spec::default() };
-        let look = Look { at: now, checks: vec![result] };
-        self.checks.reading = Some(Reading::new(watch.clone(), &spec, look, now));
+        let look = Look { at: now, checks: vec![result], ..Look::default() };
+        let reading = Reading::new(watch.clone(), &spec, look, now);
+        self.checks.reading = Some(Reading { spec_hash: self.checks.spec_hash.clone(), ..reading });
         self.taken += 1;
     }
 
@@ -103,4 +115,10 @@ impl Looks {
     pub(crate) fn has_passed(&self, revision: &str, pods: u32) -> bool {
         self.passes.iter().any(|(passed, count)| passed == revision && *count >= pods)
     }
+}
+
+/// Whether a history of these checks, however long, could have a sample of this time.
+pub(crate) fn is_history(check: &CheckStatus, at: Timestamp) -> bool {
+    let step = check.step([]);
+    at < step.started_at && !step.rejected.iter().any(|it| (it.from..=it.until).contains(&at))
 }

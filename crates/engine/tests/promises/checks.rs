@@ -16,7 +16,7 @@ use crate::walk::{Event, apply};
 const LEAKS: [VersionLeak; 2] = [VersionLeak::Report, VersionLeak::Prevent];
 
 /// Runs, and holds each decision against the passes that were really given.
-fn with(cluster: &mut Cluster, metrics: Metrics, seconds: u32) {
+pub(crate) fn with(cluster: &mut Cluster, metrics: Metrics, seconds: u32) {
     cluster.task.metrics = metrics;
     for _ in 0..seconds {
         let (before, mut decided) = (cluster.status.clone(), None);
@@ -36,7 +36,7 @@ fn with(cluster: &mut Cluster, metrics: Metrics, seconds: u32) {
 }
 
 /// Four Pods at `a`, whose first deployment nobody looked at, and the template `b` for this share of them.
-fn changed(leak: VersionLeak, percent: i64) -> Cluster {
+pub(crate) fn changed(leak: VersionLeak, percent: i64) -> Cluster {
     let mut cluster = Cluster::new(Make::default(), |it| {
         (it.version_leak, it.progress_deadline) = (leak, seconds(40));
     });
@@ -49,7 +49,7 @@ fn changed(leak: VersionLeak, percent: i64) -> Cluster {
     cluster
 }
 
-fn reached(leak: VersionLeak, percent: i64) -> Cluster {
+pub(crate) fn reached(leak: VersionLeak, percent: i64) -> Cluster {
     let mut cluster = changed(leak, percent);
     for _ in 0..60 {
         with(&mut cluster, Metrics::Good, 1);
@@ -60,19 +60,19 @@ fn reached(leak: VersionLeak, percent: i64) -> Cluster {
     panic!("it never gets there: {:#?}", cluster.status);
 }
 
-fn failed() -> Cluster {
+pub(crate) fn failed() -> Cluster {
     let mut cluster = reached(VersionLeak::Report, 25);
     with(&mut cluster, Metrics::Bad, 3);
     stands(&cluster, Phase::Failed, Reason::CheckFailed, 1);
     cluster
 }
 
-fn check(cluster: &Cluster) -> CheckStatus {
+pub(crate) fn check(cluster: &Cluster) -> CheckStatus {
     cluster.status.check.clone().expect("it has checks")
 }
 
 #[track_caller]
-fn stands(cluster: &Cluster, phase: Phase, reason: Reason, updated: usize) {
+pub(crate) fn stands(cluster: &Cluster, phase: Phase, reason: Reason, updated: usize) {
     let pods = cluster.revisions().iter().filter(|(_, revision)| revision == "b").count();
     let Status { phase: is, reason_code, reason: why, .. } = &cluster.status;
     assert_eq!((*is, *reason_code, pods), (Some(phase), Some(reason), updated), "{why}");
@@ -188,17 +188,18 @@ fn a_failure_outlasts_recovery_other_percentages_and_scaling() {
 }
 
 #[test]
-fn a_retry_an_override_or_removing_the_annotation_ends_a_failure() {
+fn only_a_retry_or_an_override_ends_a_failure_with_or_without_the_annotation() {
     type Way = fn(&mut Cluster);
-    let ways: [(Way, Reason); 4] = [
+    let ways: [(Way, Reason); 3] = [
         (|it| apply(it, Event::Identity), Reason::WaitingForChecks),
         (|it| it.task.retry(it.status.check.as_ref().unwrap()), Reason::WaitingForChecks),
         (|it| it.task.skip(it.status.check.as_ref().unwrap()), Reason::Completed),
-        (|it| it.task.checks.request = None, Reason::Completed),
     ];
-    for (way, reason) in ways {
+    for ((way, reason), named) in ways.into_iter().flat_map(|it| [(it, true), (it, false)]) {
         let mut cluster = failed();
+        cluster.task.annotate(named);
         with(&mut cluster, Metrics::Good, 60);
+        stands(&cluster, Phase::Failed, Reason::CheckFailed, 1);
         way(&mut cluster);
         with(&mut cluster, Metrics::Good, 8);
         assert_eq!(cluster.status.reason_code, Some(reason));

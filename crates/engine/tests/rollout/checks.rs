@@ -14,10 +14,10 @@ use crate::model::Cluster;
 use crate::stories::{released, stands};
 use crate::walk::{Event, apply, begin};
 
-const MANUAL: [(u32, Pause); 3] =
+pub(crate) const MANUAL: [(u32, Pause); 3] =
     [(20, Pause::Approval), (60, Pause::Approval), (100, Pause::Approval)];
 
-fn plan(cluster: &mut Cluster, steps: &[(u32, Pause)]) {
+pub(crate) fn plan(cluster: &mut Cluster, steps: &[(u32, Pause)]) {
     let rollout = cluster.rollout.as_mut().expect("there");
     let step = |&(percent, pause): &(u32, Pause)| Step { replicas: Percent(percent), pause };
     (rollout.steps, rollout.hash) = (Ok(steps.iter().map(step).collect()), format!("{steps:?}"));
@@ -25,7 +25,7 @@ fn plan(cluster: &mut Cluster, steps: &[(u32, Pause)]) {
 }
 
 /// Five Pods, and a change that nobody has looked at.
-fn changed(steps: &[(u32, Pause)], metrics: Metrics) -> Cluster {
+pub(crate) fn changed(steps: &[(u32, Pause)], metrics: Metrics) -> Cluster {
     let mut cluster = begin(5, 0, false);
     plan(&mut cluster, steps);
     cluster.task = Looks { metrics, ..Looks::asked() };
@@ -36,7 +36,7 @@ fn changed(steps: &[(u32, Pause)], metrics: Metrics) -> Cluster {
 }
 
 #[track_caller]
-fn until(cluster: &mut Cluster, is: impl Fn(&CheckStatus) -> bool) {
+pub(crate) fn until(cluster: &mut Cluster, is: impl Fn(&CheckStatus) -> bool) {
     for _ in 0..100 {
         cluster.run(1);
         if cluster.status.check.as_ref().is_some_and(&is) {
@@ -47,25 +47,25 @@ fn until(cluster: &mut Cluster, is: impl Fn(&CheckStatus) -> bool) {
 }
 
 /// The first step's Pod is ready, and watched.
-fn reached(steps: &[(u32, Pause)]) -> Cluster {
+pub(crate) fn reached(steps: &[(u32, Pause)]) -> Cluster {
     let mut cluster = changed(steps, Metrics::Good);
     until(&mut cluster, |check| check.watch.reached_at.is_some());
     cluster
 }
 
-fn failed() -> Cluster {
+pub(crate) fn failed() -> Cluster {
     let mut cluster = reached(&MANUAL);
     with(&mut cluster, Metrics::Bad, 5);
     assert_eq!(said(&cluster, ConditionKind::Blocked), Some(Reason::CheckFailed));
     cluster
 }
 
-fn with(cluster: &mut Cluster, metrics: Metrics, seconds: u32) {
+pub(crate) fn with(cluster: &mut Cluster, metrics: Metrics, seconds: u32) {
     cluster.task.metrics = metrics;
     cluster.run(seconds);
 }
 
-fn check(cluster: &Cluster) -> CheckStatus {
+pub(crate) fn check(cluster: &Cluster) -> CheckStatus {
     cluster.status.check.clone().expect("it has checks")
 }
 
@@ -73,7 +73,7 @@ fn said(cluster: &Cluster, kind: ConditionKind) -> Option<Reason> {
     cluster.status.condition(kind).filter(|it| it.holds).map(|it| it.reason)
 }
 
-fn events(cluster: &Cluster) -> Vec<&str> {
+pub(crate) fn events(cluster: &Cluster) -> Vec<&str> {
     let reasons = cluster.notices.iter().map(|notice| notice.reason.as_str());
     reasons.filter_map(|reason| reason.strip_prefix("Check")).collect()
 }
@@ -364,16 +364,6 @@ fn an_override_is_recorded_and_no_later_step_or_release_inherits_it() {
     cluster.task.skip(&check(&cluster));
     cluster.run(2);
     assert_eq!(check(&cluster).verdict, Verdict::Skipped, "it can be asked for again");
-}
-
-#[test]
-fn removing_the_annotation_frees_the_step() {
-    let mut cluster = failed();
-    cluster.task.checks.request = None;
-    cluster.approve();
-    cluster.run(10);
-    stands(&cluster, 2, StepState::StepPaused, 3);
-    assert_eq!((said(&cluster, ConditionKind::Blocked), cluster.status.check), (None, None));
 }
 
 #[test]

@@ -24,6 +24,8 @@ mod share;
 mod health;
 mod check_timing;
 mod checks;
+mod check_inputs;
+mod check_memory;
 mod replay;
 mod stories;
 mod walk;

@@ -27,15 +27,12 @@ pub enum CheckRequest {
 impl CheckView {
     /// `meta` is the rollout's.
     pub fn of(status: CheckStatus, meta: &ObjectMeta) -> Self {
-        let unseen = api::gate::request(meta).and_then(|request| {
-            let skips =
-                request.skip == Some(status.watch.id()) && request.skip != status.inherited_skip;
-            if skips && status.holds_step() {
-                return Some(CheckRequest::Skip);
-            }
-            let retries = status.has_failed() && request.retry == Some(status.watch.since);
-            retries.then_some(CheckRequest::Retry)
-        });
+        let request = api::gate::request(meta);
+        let skips =
+            request.skip == Some(status.watch.id()) && request.skip != status.inherited_skip;
+        let retries = status.has_failed() && request.retry == Some(status.watch.since);
+        let skip = (skips && status.holds_step()).then_some(CheckRequest::Skip);
+        let unseen = skip.or(retries.then_some(CheckRequest::Retry));
         Self { status, unseen }
     }
 

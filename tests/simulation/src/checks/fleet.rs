@@ -30,7 +30,7 @@ impl Fleet {
     /// Serves `cpu` and `memory`: 1, or 3 for an image that is bad at it.
     pub(super) fn serve(prometheus: &FakePrometheus) -> Self {
         let fleet = Self::default();
-        for (metric, bad) in [("cpu", "slow"), ("memory", "fat")] {
+        for (metric, bad) in [("cpu", &["slow", "restarting"][..]), ("memory", &["fat"])] {
             let fleet = fleet.clone();
             prometheus.set(metric, move |sample| fleet.truth().value(sample, bad));
         }
@@ -53,11 +53,11 @@ impl Truth {
         }
     }
 
-    fn value(&mut self, Sample { pod, at, .. }: Sample<'_>, bad: &str) -> Option<f64> {
+    fn value(&mut self, Sample { pod, at, .. }: Sample<'_>, bad: &[&str]) -> Option<f64> {
         if !self.outage {
             self.answered_until = self.answered_until.max(at);
         }
         let (_, image) = self.images.get(pod)?.iter().rfind(|(since, _)| *since <= at)?;
-        Some(if image.contains(bad) && !self.recovered { 3.0 } else { 1.0 })
+        Some(if bad.iter().any(|it| image.contains(it)) && !self.recovered { 3.0 } else { 1.0 })
     }
 }

@@ -89,6 +89,7 @@ pub async fn run_script(seed: u64, script: &Script, faults: &FaultMode) -> Repor
 impl Run<'_> {
     async fn release(&mut self, number: u32, Release { version, mishaps }: &Release) {
         let image = format!("app:{version:?}{number}").to_lowercase();
+        self.annotate(Some(NAME)).await;
         self.roll(&image).await;
         let (reached, decided) = Default::default();
         self.watched = Some(Watched {
@@ -118,9 +119,10 @@ impl Run<'_> {
         self.befall(Mishap::Prometheus(None)).await;
     }
 
-    /// A failure outlasts a restart and a recovery. The way back needs no Prometheus.
+    /// A failure outlasts a restart, a recovery and its annotation. The way back needs no Prometheus.
     async fn hold(&mut self) {
         self.fleet.truth().recovered = true;
+        self.annotate(None).await;
         self.befall(Mishap::Kill).await;
         let end = Instant::now() + Duration::from_secs(120);
         self.until("time passes", |_| Instant::now() >= end).await;
@@ -131,8 +133,19 @@ impl Run<'_> {
         self.roll(&self.stable.clone()).await;
     }
 
+    async fn annotate(&mut self, name: Option<&str>) {
+        if self.script.drops_annotation {
+            let patch = json!({"metadata": {"annotations": {"sluice.dev/check": name}}});
+            self.patch(self.script.rollouts(), &patch).await;
+        }
+    }
+
     async fn roll(&mut self, image: &str) {
         let mut patch = bedrock::script::image(image);
+        if image.contains("restarting") {
+            patch["spec"]["statefulset"]["spec"]["template"]["metadata"] =
+                json!({"annotations": {"simcluster.sluice.dev/crash-after": "14s"}});
+        }
         let collection = if let Some(kind) = self.script.kind {
             patch = patch["spec"]["statefulset"].take();
             kind.path()
@@ -140,8 +153,12 @@ impl Run<'_> {
             patch["spec"]["percent"] = json!(PERCENTS[0]);
             self.script.rollouts().to_owned()
         };
+        self.patch(&collection, &patch).await;
+    }
+
+    async fn patch(&mut self, collection: &str, patch: &Value) {
         let end = Instant::now() + PATIENCE;
-        while !self.testbed.try_send("PATCH", &format!("{collection}/{NAME}"), &patch).await
+        while !self.testbed.try_send("PATCH", &format!("{collection}/{NAME}"), patch).await
             && Instant::now() < end
         {
             self.tick().await;

@@ -24,6 +24,8 @@ pub struct Script {
     pub eager: bool,
     /// Whether the rollout names its checks. Without them, the promises must break.
     pub annotated: bool,
+    /// Whether the annotation is removed from a failure that is held, until the next release.
+    pub drops_annotation: bool,
     /// Whether the run ends with ten minutes in which nothing may be asked.
     pub rests: bool,
     /// One after the other.
@@ -48,6 +50,8 @@ pub enum Version {
     Slow,
     /// Needs three times the memory, which is beyond the limit.
     Fat,
+    /// Needs three times the CPU, and restarts before it has three samples. Only with `rolls_back`.
+    Restarting,
 }
 
 /// What goes wrong.
@@ -65,18 +69,24 @@ impl Script {
         let mut rng = fastrand::Rng::with_seed(seed);
         let kinds = Vec::from_iter(Kind::all().map(|it| (it, false)).chain([(&NATIVE[0], true)]));
         let kind = (seed % 2 == 1).then(|| kinds[(seed / 2) as usize % kinds.len()]);
-        let mut versions = [Version::Good, [Version::Slow, Version::Fat][rng.usize(..2)]];
+        let bad = [Version::Slow, Version::Fat][rng.usize(..2)];
+        let mut versions = [Version::Good, bad];
         rng.shuffle(&mut versions);
+        // A fix that fixes nothing, while the history has the rejected version.
+        let again = (seed % 3 == 2).then_some(bad);
         Self {
             kind: kind.map(|(kind, _)| kind),
             min_ready: kind.is_some_and(|(_, min_ready)| min_ready),
             rolls_back: rng.bool(),
             eager: rng.bool(),
             annotated: true,
+            drops_annotation: seed % 4 >= 2,
             rests: true,
             releases: versions
+                .into_iter()
+                .chain(again)
                 .map(|version| Release { version, mishaps: mishaps(&mut rng) })
-                .into(),
+                .collect(),
         }
     }
 

@@ -61,6 +61,41 @@ fn expect_kept(script: &Script, faults: &FaultMode) -> Report {
     report
 }
 
+/// These versions in turn, on a StatefulsetRollout and on Rollouts of two kinds.
+fn expect_judged(versions: &[Version], rolls_back: bool) {
+    for seed in [0, 1, 3] {
+        let releases = versions.iter().map(|&version| Release { version, mishaps: Vec::new() });
+        let script = Script {
+            rolls_back,
+            drops_annotation: true,
+            eager: true,
+            rests: false,
+            releases: releases.collect(),
+            ..Script::of(seed)
+        };
+        expect_kept(&script, &FaultMode::None);
+    }
+}
+
+#[test]
+fn a_canary_that_keeps_restarting_fails_and_is_rolled_back() {
+    expect_judged(&[Version::Restarting], true);
+}
+
+#[test]
+fn a_fault_fails_again_after_a_rollback_without_the_annotation() {
+    expect_judged(&[Version::Slow; 2], false);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_fault_fails_four_times_and_again_after_a_good_version() {
+    use Version::{Good, Slow};
+    for rolls_back in [false, true] {
+        expect_judged(&[Slow, Slow, Slow, Slow, Good, Slow, Good], rolls_back);
+    }
+}
+
 #[test]
 fn without_the_annotation_steps_end_unwatched_and_nothing_is_asked() {
     for script in short(&[]) {

@@ -164,6 +164,50 @@ fn the_only_stable_pod_skips_no_comparison_by_being_gone_for_a_while() {
 }
 
 #[test]
+fn an_edit_fails_a_passed_step_and_a_retry_needs_no_annotation() {
+    in_virtual_time(async {
+        let (harness, services) = (Harness::start(1).await, healthy());
+        let _operator = operator(&harness, &services);
+        let limit = async |max: f64| {
+            let spec = json!({"spec": {"checks": [{"name": "one", "query": "cpu", "max": max}]}});
+            request(&harness, "PATCH", &format!("{CHECKS}/web"), spec).await;
+        };
+        create_check(&harness, json!({"query": "cpu{$pods}"})).await;
+        release(&harness, 2, 50).await;
+        expect_verdict(&harness, "Passed").await;
+        limit(0.5).await;
+        expect_verdict(&harness, "Failed").await;
+
+        patch(&harness, json!({"metadata": {"annotations": null}, "spec": {"percent": 100}})).await;
+        limit(2.0).await;
+        wait(120).await;
+        let failed = status(&harness).await;
+        assert_eq!(failed["check"]["verdict"], "Failed");
+        let retry = json!({"sluice.dev/retry-check": failed["check"]["since"]});
+        patch(&harness, json!({"metadata": {"annotations": retry}})).await;
+        wait(300).await;
+        assert_eq!(status(&harness).await["updatedReplicas"], 1);
+        expect_verdict(&harness, "Passed").await;
+        until_done(&harness).await;
+    });
+}
+
+#[test]
+fn a_lone_pod_is_held_against_its_history() {
+    for (cpu, verdict) in [(1.0, "Passed"), (5.0, "Failed")] {
+        in_virtual_time(async {
+            let (harness, services) = (Harness::start(1).await, healthy());
+            let _operator = operator(&harness, &services);
+            create_check(&harness, json!({"query": "cpu{$pods}"})).await;
+            release(&harness, 1, 100).await;
+            let start = harness.clock.now().as_second();
+            services.prometheus.set("cpu", move |it| Some(if it.at > start { cpu } else { 1.0 }));
+            expect_verdict(&harness, verdict).await;
+        });
+    }
+}
+
+#[test]
 fn a_pause_stops_the_looks() {
     in_virtual_time(async {
         let (harness, services) = (Harness::start(1).await, healthy());

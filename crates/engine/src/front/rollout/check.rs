@@ -2,7 +2,7 @@
 
 use super::cause::{Awaited, StepActivity};
 use super::status::{Phase, StepState};
-use super::world::{Pause, WorkloadSummary};
+use super::world::{Pause, Step, UpdatedPods, WorkloadSummary};
 use super::{Flow, Reconcile, change, health, release, step, traffic};
 use crate::analysis::Verdict;
 use crate::gate::{CheckStatus, Release};
@@ -22,9 +22,7 @@ pub(super) fn holds_step(cx: &Reconcile<'_>) -> bool {
 /// observed.
 pub(super) fn read(cx: &mut Reconcile<'_>) {
     let (checks, now) = (&cx.world.checks, cx.now);
-    if checks.request.is_none() {
-        cx.status.check = None;
-    } else if cx.status.check.is_none() {
+    if cx.status.check.is_none() {
         cx.status.check = recall(cx);
     }
     let over = cx.seen_workload().filter(|it| change::changed(cx, it) || goes_back(cx, it));
@@ -50,25 +48,53 @@ fn is_returning(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> bool {
 pub(super) fn recall(cx: &Reconcile<'_>) -> Option<CheckStatus> {
     let stored = cx.world.evidence.checkpoint.as_ref()?.check.as_ref()?;
     let release = checked(cx, cx.workload()?).filter(|it| it.revision == stored.revision)?;
-    Some(CheckStatus::restore(stored, cx.world.checks.request.as_ref()?, &release, cx.now))
+    CheckStatus::restore(stored, &cx.world.checks.request, &release, cx.now)
 }
 
 fn checked<'a>(cx: &'a Reconcile<'_>, workload: &'a WorkloadSummary) -> Option<Release<'a>> {
     let canary = cx.status.canary.as_ref()?;
+    let UpdatedPods { pods, others, .. } = &workload.updated_pods;
     Some(Release {
         revision: &canary.canary_revision,
         pod_revision: &workload.pod_template_hash,
         stable_revision: &canary.stable_revision,
-        first_pod: workload.updated_pods.pods.iter().map(|pod| pod.created).min(),
+        pods: pods.iter().chain(others).collect(),
+        follows_rejection: follows_rejection(cx),
+        stored: cx.world.evidence.checkpoint.as_ref().and_then(|it| it.last_checked.as_ref()),
     })
+}
+
+/// Whether the release before this one was rolled back or superseded. The status has forgotten that by the first
+/// step, so the checkpoint carries it.
+pub(super) fn follows_rejection(cx: &Reconcile<'_>) -> bool {
+    let Some(stored) = &cx.world.evidence.checkpoint else { return false };
+    let releases = stored.release.as_ref().zip(cx.status.canary.as_ref());
+    if releases.is_some_and(|(stored, canary)| stored.revision == canary.canary_revision) {
+        return stored.follows_rejection;
+    }
+    let finished = &cx.status.history.finished;
+    !finished.is_empty() && !finished.contains(&stored.history.attempted)
+}
+
+/// Whether the release goes on without checks. Its own last verdict stays, but not that of an earlier one.
+fn is_unchecked(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> bool {
+    if cx.world.checks.request.name.is_some() {
+        return false;
+    }
+    cx.status.check.take_if(|it| it.is_left_over(workload.is_at(&it.watch.revision)));
+    if let Some(check) = &mut cx.status.check {
+        check.withdraw(cx.world.status.check.as_ref(), cx.now);
+    }
+    open(cx).is_none()
 }
 
 /// Brings the checks and the current step together, while a release goes through its steps.
 pub(super) fn follow(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
     let (checks, now) = (&cx.world.checks, cx.now);
-    let Some(request) = checks.request.as_ref().filter(|_| !goes_back(cx, workload)) else {
+    let request = &checks.request;
+    if goes_back(cx, workload) || is_unchecked(cx, workload) {
         return;
-    };
+    }
     cx.checking = true;
     if holds_step(cx) {
         take_back_leap(cx);
@@ -87,7 +113,8 @@ pub(super) fn follow(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
     let reached = release::has_reached(cx, index)
         && traffic::is_reached(cx, workload, index)
         && !health::are_starting(cx, workload);
-    let Some(check) = &mut cx.status.check else { return };
+    let routing = traffic::for_checks(cx, workload, index);
+    let Some(mut check) = cx.status.check.take() else { return };
     if !workload.pod_template_hash.is_empty() {
         check.watch.pod_revision.clone_from(&workload.pod_template_hash);
     }
@@ -104,10 +131,27 @@ pub(super) fn follow(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
     } else if workload.updated == 0 && workload.replicas > 0 {
         check.lose_pods(now);
     }
+    if let Some(release) = checked(cx, workload) {
+        check.see_pods(&release, now);
+    }
+    if let Some((routing, in_effect)) = routing {
+        check.set_routing(routing, in_effect, now);
+    }
+    check.set_awaits_approval(planned.is_some_and(|step| awaits_approval(cx, index, step)));
     check.follow(checks, now);
     if planned.is_some_and(|step| step.pause == Pause::Approval) {
         check.settle();
     }
+    cx.status.check = Some(check);
+}
+
+/// Whoever approves or jumps before the verdict relies on the checks.
+fn awaits_approval(cx: &Reconcile<'_>, index: u32, step: Step) -> bool {
+    let canary = cx.status.canary.as_ref();
+    step.pause == Pause::Approval
+        && !step::is_final(cx, index, step)
+        && canary
+            .is_some_and(|it| it.state < StepState::StepReady && it.next_step == cx.after(index))
 }
 
 /// A later step or `Completed`, written into the status, becomes an approval or a jump that waits for the pass.
@@ -132,8 +176,8 @@ pub(super) fn defers_plan(cx: &Reconcile<'_>) -> bool {
 
 /// The release goes on at `index` of a new plan. The verdict stays if that step has the `same_pods`.
 pub(super) fn replan(cx: &mut Reconcile<'_>, index: u32, same_pods: bool) {
-    let check = cx.status.check.as_mut().filter(|check| check.is_open());
-    let Some((check, request)) = check.zip(cx.world.checks.request.as_ref()) else { return };
+    let Some(check) = cx.status.check.as_mut().filter(|check| check.is_open()) else { return };
+    let request = &cx.world.checks.request;
     if !same_pods {
         check.enter(index, request, cx.now);
     } else if index != check.watch.step {

@@ -9,7 +9,6 @@ use super::world::WorkloadSummary;
 use super::{Flow, Reconcile, change, check, progress, release};
 use crate::checkpoint::{Checkpoint, UnfinishedRelease};
 use crate::explain::Remedy;
-use crate::gate::CheckStatus;
 use crate::reason::Reason;
 
 /// Restores the status of a Rollout that sees its workload for the first time; `None` if it goes on as a new
@@ -121,7 +120,8 @@ pub(super) fn checkpoint(cx: &Reconcile<'_>) -> Option<Checkpoint> {
             .or(cx.status.inherited_replicas)
             .unwrap_or(workload.replicas),
     });
-    let check = cx.status.check.as_ref().and_then(CheckStatus::checkpoint);
-    let checkpoint = Checkpoint { history: cx.status.history.clone(), release, check };
-    checkpoint.unless(cx.world.evidence.checkpoint.as_ref())
+    let stored = cx.world.evidence.checkpoint.as_ref();
+    let follows_rejection = release.is_some() && check::follows_rejection(cx);
+    let checkpoint = Checkpoint::of(&cx.status.history, cx.status.check.as_ref(), stored);
+    Checkpoint { release, follows_rejection, ..checkpoint }.unless(stored)
 }

@@ -109,7 +109,7 @@ fn leave(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32, state: 
 
 /// Whether this is the last step and covers all Pods, so that it has no pause. In blue-green it has one,
 /// because the old Pods are still there to go back to.
-fn is_final(cx: &Reconcile<'_>, index: u32, step: Step) -> bool {
+pub(super) fn is_final(cx: &Reconcile<'_>, index: u32, step: Step) -> bool {
     let pauses = cx.world.rollout.style == Style::BlueGreen;
     index == cx.step_count() && step.replicas == IntOrPercent::ALL && !pauses
 }

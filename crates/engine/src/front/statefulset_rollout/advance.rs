@@ -33,7 +33,7 @@ pub(super) fn advance(
     if let Some(assessment) = scaled_down::hold(world, status, context) {
         return assessment;
     }
-    if before == Phase::Done && account.has_moved_all() {
+    if before == Phase::Done && account.has_moved_all() && !check::holds_step(world) {
         // The phase is final, but whoever decides about the remaining Pods must learn of crashes.
         let restarts = restarts(context).filter(|_| account.old() > 0);
         let why = restarts.map_or_else(|| completed(account, percent(world)), Into::into);

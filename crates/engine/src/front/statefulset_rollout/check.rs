@@ -26,14 +26,12 @@ pub(super) fn open(world: &World) -> Option<&CheckStatus> {
 
 /// The world with its checks up to date; `None` if it has none. `stored` is the status as it was read.
 pub(super) fn prepare(world: &World, stored: &Status, now: Timestamp) -> Option<World> {
-    if world.checks.request.is_none() && stored.check.is_none() {
+    let request = &world.checks.request;
+    let recalls = world.checkpoint.as_ref().is_some_and(|it| it.check.is_some());
+    if request.name.is_none() && stored.check.is_none() && !recalls {
         return None;
     }
     let mut next = world.clone();
-    let Some(request) = &world.checks.request else {
-        next.status.check = None;
-        return Some(next);
-    };
     if let Some(check) = &mut next.status.check {
         // With another template, the new identity belongs to a rollback or to the next release.
         let same_template = stored.desired_hash == world.rollout.desired_hash
@@ -105,6 +103,12 @@ fn at_step(
     let moved = going_on.is_some() && has_pods(world, revision);
     let mut check = match going_on {
         Some(mut check) => {
+            if request.name.is_none() {
+                check.withdraw(stored.check.as_ref(), now);
+            }
+            if !check.is_open() {
+                return Some(check);
+            }
             if step > check.watch.step && check.is_cleared_in(stored.check.as_ref()) {
                 check.enter(step, request, now);
             } else if step < check.watch.step && check.holds_step() {
@@ -124,6 +128,9 @@ fn at_step(
             if goes_back || !replaces {
                 return previous;
             }
+            if request.name.is_none() {
+                return previous.filter(|it| !it.is_left_over(it.watch.revision == *revision));
+            }
             let release = release(world, &status, revision);
             let mut check = CheckStatus::begin(previous.as_ref(), request, &release, step, now);
             if status.phase == Some(Phase::Done) {
@@ -135,16 +142,22 @@ fn at_step(
     if check.watch.step == 0 && !moved {
         check.excuse("the step has no Pods.");
     }
+    check.see_pods(&release(world, &status, revision), now);
+    check.set_awaits_approval(check.watch.step == step && !percent.is_all());
     Some(check)
 }
 
-pub(super) fn release<'a>(world: &World, status: &'a Status, revision: &'a str) -> Release<'a> {
-    let updated = world.pods.iter().filter(|pod| pod.revision == revision);
+pub(super) fn release<'a>(world: &'a World, status: &'a Status, revision: &'a str) -> Release<'a> {
+    let history = &status.history;
+    // The history has yet to record this release, unless that began before its checks.
+    let is_new = history.attempted != revision || status.update_revision != revision;
     Release {
         revision,
         pod_revision: revision,
-        stable_revision: status.history.stable().unwrap_or(&status.stable_revision),
-        first_pod: updated.map(|pod| pod.created).min(),
+        stable_revision: history.stable().unwrap_or(&status.stable_revision),
+        pods: world.pods.iter().collect(),
+        follows_rejection: is_new && history.stable().is_some_and(|it| it != history.attempted),
+        stored: world.checkpoint.as_ref().and_then(|it| it.last_checked.as_ref()),
     }
 }
 

@@ -25,9 +25,9 @@ pub(super) fn recall(status: &mut Status, world: &World, now: Timestamp) {
     let Some(checkpoint) = world.checkpoint.as_ref().filter(fits) else { return };
     status.history = checkpoint.history.clone();
     let stored = checkpoint.check.as_ref().filter(|it| it.revision == workload.update_revision);
-    if let (None, Some(stored), Some(request)) = (&status.check, stored, &world.checks.request) {
+    if let (None, Some(stored)) = (&status.check, stored) {
         let release = check::release(world, status, &workload.update_revision);
-        status.check = Some(CheckStatus::restore(stored, request, &release, now));
+        status.check = CheckStatus::restore(stored, &world.checks.request, &release, now);
     }
 }
 
@@ -77,7 +77,6 @@ pub(super) fn hold_stable(
 
 /// The checkpoint to write, if the stored one is behind the status.
 pub(super) fn checkpoint(world: &World, status: &Status) -> Option<Checkpoint> {
-    let check = status.check.as_ref().and_then(CheckStatus::checkpoint);
-    Checkpoint { history: status.history.clone(), release: None, check }
-        .unless(world.checkpoint.as_ref())
+    let stored = world.checkpoint.as_ref();
+    Checkpoint::of(&status.history, status.check.as_ref(), stored).unless(stored)
 }

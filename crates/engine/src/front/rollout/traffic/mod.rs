@@ -9,10 +9,12 @@ mod ending;
 mod guard;
 mod plan;
 mod share;
+mod checked;
 mod divergence;
 mod superseded;
 mod step;
 
+pub(super) use checked::for_checks;
 pub(super) use divergence::block;
 pub(super) use ending::{after_rollback, before_hand_back, withdraw};
 pub(super) use guard::{problem, read, write};
