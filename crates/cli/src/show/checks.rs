@@ -1,7 +1,7 @@
 //! The table of a step's checks, and the time that they take.
 
 use api::checks::CheckReport;
-use engine::analysis::{Check, Number, Reason, Spec, Verdict};
+use engine::analysis::{Forecast, Number, Reason, Spec, Verdict};
 use verbs::view::age::span;
 
 use super::paint::{Paint, Tone};
@@ -24,15 +24,28 @@ pub(crate) fn table<'a>(checks: impl IntoIterator<Item = &'a CheckReport>, paint
 }
 
 /// What a plan says after a RolloutCheck's name. `step` is the word for one.
-pub(crate) fn timing(spec: &Spec, step: &str) -> String {
+pub(crate) fn timing(spec: &Spec, step: &str, forecasts: &[Forecast]) -> String {
     let names = Vec::from_iter(spec.checks.iter().map(|it| it.name.as_str())).join(", ");
-    let time = span(spec.time_per_step().as_secs());
-    let mut words =
-        format!("({names}) holds each {step} for about {time} after its Pods are ready");
-    if spec.checks.iter().all(Check::is_comparison) {
-        words += &format!("; a {step} that leaves no stable Pod is not checked");
+    let times = || forecasts.iter().map(|it| it.time);
+    let longest = times().max().unwrap_or(spec.time_per_step());
+    let time = span(longest.as_secs());
+    if longest.is_zero() {
+        format!("({names}) holds no {step} of this plan")
+    } else if times().all(|it| it == longest) {
+        format!("({names}) holds each {step} for about {time} after its Pods are ready")
+    } else {
+        format!("({names}) holds a {step} for up to about {time} after its Pods are ready")
     }
-    words
+}
+
+/// What a plan says of a `step` at which some checks do not run as usual.
+pub(crate) fn exceptions(step: &str, forecast: &Forecast) -> Option<String> {
+    let time = match forecast.time.as_secs() {
+        0 => "not checked".to_owned(),
+        seconds => format!("checked for about {}", span(seconds)),
+    };
+    let all = Vec::from_iter(forecast.exceptions.iter().map(ToString::to_string));
+    (!all.is_empty()).then(|| format!("{step} is {time}: {}", all.join("; ")))
 }
 
 /// The colour of a verdict. A skip never looks like a pass.

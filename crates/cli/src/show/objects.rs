@@ -1,13 +1,16 @@
 //! A summary of the objects that a launch writes.
 
 use api::checks::RolloutCheck;
-use bedrock::Objects;
+use bedrock::{Objects, ServiceKind, forecast_phases};
 use serde::Deserialize;
 use serde_json::Value;
 
 use super::counted;
 use super::paint::Paint;
 use super::table::{Cell, columns};
+
+/// Stands for the unknown size of an autoscaled workload.
+const SEVERAL_PODS: u32 = 10;
 
 /// One row for each object. `planned` has each service's objects and phases.
 pub(crate) fn summary(
@@ -25,17 +28,29 @@ pub(crate) fn summary(
         .iter()
         .flat_map(|(objects, phases)| objects.all().map(move |object| row(object, phases)))
         .collect();
-    let times = planned.iter().filter_map(|(objects, _)| check_time(objects.check.as_ref()?));
+    let times = planned.iter().filter_map(|(objects, phases)| check_times(objects, phases));
     super::lines([format!("A launch in {stage} writes to {cluster}:"), String::new()])
         + &columns(paint, &["KIND", "NAMESPACE", "NAME", "DETAILS"], &rows)
-        + &super::lines(times.flat_map(|time| [String::new(), time]))
+        + &super::lines(times.flat_map(|lines| [String::new()].into_iter().chain(lines)))
         + "\n-o yaml prints the objects. `sluice launch --dry-run` compares them with what runs.\n"
 }
 
-fn check_time(object: &Value) -> Option<String> {
-    let spec = RolloutCheck::deserialize(object).ok()?.spec.to_engine().ok()?;
-    let name = plain(&object["metadata"]["name"]);
-    Some(format!("RolloutCheck {name} {}.", super::checks::timing(&spec, "phase")))
+fn check_times(objects: &Objects, phases: &[u8]) -> Option<Vec<String>> {
+    let check = objects.check.as_ref()?;
+    let spec = RolloutCheck::deserialize(check).ok()?.spec.to_engine().ok()?;
+    let (kind, workload) = match &objects.deployment {
+        Some(deployment) => (ServiceKind::Deployment, deployment),
+        None => (ServiceKind::StatefulSet, &objects.rollout["spec"]["statefulset"]),
+    };
+    let replicas = u32::deserialize(&workload["spec"]["replicas"]).unwrap_or(SEVERAL_PODS);
+    let forecasts = forecast_phases(&spec, kind, phases, replicas);
+    let name = plain(&check["metadata"]["name"]);
+    let timing =
+        format!("RolloutCheck {name} {}", super::checks::timing(&spec, "phase", &forecasts));
+    let exceptions = phases.iter().zip(&forecasts).filter_map(|(phase, forecast)| {
+        super::checks::exceptions(&format!("Phase {phase}%"), forecast)
+    });
+    Some([timing].into_iter().chain(exceptions).map(|line| line + ".").collect())
 }
 
 fn details(object: &Value, phases: &[u8]) -> String {

@@ -10,6 +10,7 @@ mod kubeconfigs;
 mod offline_plan;
 mod pod_security;
 mod pipeline;
+mod planned_checks;
 mod prometheus;
 mod roles;
 mod stack;

@@ -77,7 +77,12 @@ async fn what_is_unambiguous_may_be_left_out_and_errors_list_the_choices() {
     for (arguments, code, says) in [
         ("-f bedrock.yaml --service web --image web:1", 0, "in prod writes to eu-1"),
         ("-f bedrock.yaml map.yaml --stage dev", 0, "autoscaled Pods"),
-        ("-f checked.yaml --service web", 0, "web-prod (cpu) holds each phase for about 13m after"),
+        (
+            "-f checked.yaml --service web",
+            0,
+            "web-prod (cpu) holds a phase for up to about 13m after",
+        ),
+        ("-f checked.yaml --service web", 0, "Phase 100% is not checked: cpu cannot run"),
         ("-f bedrock.yaml", 2, "give --stage NAME, with one of: dev, prod"),
         ("-f bedrock.yaml --stage prod", 2, "give --cluster NAME, with one of: eu-1, us-1"),
         ("-f bedrock.yaml --stage qa", 2, "no stage \"qa\"; give --stage with one of: dev, prod"),

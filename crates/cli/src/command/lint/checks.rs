@@ -2,9 +2,13 @@
 //!
 //! Either may be applied from elsewhere, so only a pair that misses each other gets a warning.
 
+use std::collections::BTreeSet;
+
 use api::Finding;
-use api::checks::{CHECK_ANNOTATION, KIND};
+use api::batches::settings_of;
+use api::checks::{CHECK_ANNOTATION, KIND, RolloutCheckSpec};
 use cluster::Front;
+use serde::Deserialize;
 use serde_json::Value;
 
 use super::cross::namespace;
@@ -42,6 +46,25 @@ pub(super) fn unused(check: &Value, objects: &[Value]) -> Option<Finding> {
              it the annotation `{CHECK_ANNOTATION}: {name}`"
         ),
     ))
+}
+
+/// Holds the `steps` of a RolloutCheck against each rollout that names it.
+pub(super) fn steps(check: &Value, objects: &[Value]) -> Vec<Finding> {
+    let spec = RolloutCheckSpec::deserialize(&check["spec"]).ok();
+    let Some(spec) = spec.filter(|it| it.to_engine().is_ok()) else { return Vec::new() };
+    let of_rollout = |rollout: &Value| {
+        let owner = format!("{:?}", title(rollout));
+        if front(rollout) == Some(Front::Rollout) {
+            let steps = settings_of(rollout)["steps"].as_array().map_or(0, Vec::len);
+            return spec.step_findings(&owner, "step", &Vec::from_iter((1..).take(steps)));
+        }
+        // Any percent may be asked for later. Only the present one and the last are certain.
+        let named = spec.checks.iter().flat_map(|it| &it.steps).flatten().copied();
+        let percents = named.chain(u32::deserialize(&rollout["spec"]["percent"])).chain([100]);
+        let percents = BTreeSet::from_iter(percents.filter(|it| (1..=100).contains(it)));
+        spec.step_findings(&owner, "percent", &Vec::from_iter(percents))
+    };
+    objects.iter().filter(|it| is_rollout(it) && names(it, check)).flat_map(of_rollout).collect()
 }
 
 fn is_rollout(object: &Value) -> bool {

@@ -131,6 +131,7 @@ fn lint(file: &str, text: &str, manifests: &Manifests<'_>, report: &mut LintRepo
                 report.checks += 1;
                 let mut findings = api::checks::validate(object);
                 findings.extend(checks::unused(object, manifests.objects));
+                findings.extend(checks::steps(object, manifests.objects));
                 findings
             }
             ManifestKind::Other => {

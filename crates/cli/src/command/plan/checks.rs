@@ -1,11 +1,16 @@
-//! The time that a rollout's checks add to each of its steps.
+//! What a rollout's checks do at each of its steps, and the time that they add.
 
+use api::batches::traffic::Share;
 use api::checks::{CHECK_ANNOTATION, KIND, RolloutCheck};
+use engine::analysis::{Exception, Forecast, Routing, Spec, StepShape, forecast};
+use engine::front::Style;
 use serde::Serialize;
 use serde_json::Value;
+use verbs::view::plan::StepView;
 use verbs::{Session, resource};
 
 use crate::show;
+use crate::show::paint::{Paint, Tone};
 
 /// The checks of a planned rollout.
 #[derive(Debug, Serialize)]
@@ -13,10 +18,79 @@ use crate::show;
 pub(super) struct PlannedChecks {
     /// Of the RolloutCheck.
     name: String,
-    /// How long a step is watched after its Pods are ready; absent if that is not known.
+    /// How long a step with all checks is watched after its Pods are ready; absent if that is not known.
     #[serde(skip_serializing_if = "Option::is_none")]
     seconds_per_step: Option<i64>,
     pub(super) message: String,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    steps: Vec<CheckedStep>,
+    #[serde(skip)]
+    spec: Option<Spec>,
+}
+
+#[derive(Debug, Serialize)]
+struct CheckedStep {
+    /// Its index from 1, or its percent.
+    step: u32,
+    seconds: i64,
+    exceptions: Vec<PlannedException>,
+    #[serde(skip)]
+    note: Option<String>,
+}
+
+#[derive(Debug, Serialize)]
+struct PlannedException {
+    checks: Vec<String>,
+    treatment: &'static str,
+    why: &'static str,
+}
+
+impl PlannedChecks {
+    /// With what happens at these steps. `unit` follows their numbers.
+    pub(super) fn at(self, shapes: &[StepShape], compared: &[String], unit: &str) -> Self {
+        let Some(spec) = &self.spec else { return self };
+        let forecasts = forecast(spec, shapes, compared);
+        let message =
+            format!("{KIND} {} {}", self.name, show::checks::timing(spec, "step", &forecasts));
+        let exception = |Exception { checks, treatment, why }| PlannedException {
+            checks,
+            treatment: treatment.name(),
+            why,
+        };
+        let step = |(shape, forecast): (&StepShape, Forecast)| CheckedStep {
+            step: shape.number,
+            seconds: forecast.time.as_secs(),
+            note: show::checks::exceptions(&format!("step {}{unit}", shape.number), &forecast),
+            exceptions: forecast.exceptions.into_iter().map(exception).collect(),
+        };
+        Self { message, steps: shapes.iter().zip(forecasts).map(step).collect(), ..self }
+    }
+
+    /// Whether the step waits for checks, as it does for a RolloutCheck that is not known.
+    pub(super) fn hold(&self, step: u32) -> bool {
+        self.steps.iter().all(|it| it.step != step || it.seconds > 0)
+    }
+
+    /// A line for each step at which some checks do not run as usual.
+    pub(super) fn notes(&self, paint: Paint) -> String {
+        let notes = self.steps.iter().filter_map(|it| it.note.as_ref());
+        notes.map(|note| paint.text(Tone::Busy, "note") + ": " + note + "\n").collect()
+    }
+}
+
+/// A Rollout's step as its checks will find it.
+pub(super) fn shape(step: &StepView, style: Style, replicas: u32, is_routed: bool) -> StepShape {
+    let updated = step.pods.unwrap_or(0);
+    let stable =
+        if style == Style::Partition { replicas.saturating_sub(updated) } else { replicas };
+    let routing = match step.traffic.as_ref().filter(|_| stable > 0) {
+        Some(Share { weight: None | Some(0), matches, .. }) if !matches.is_empty() => {
+            Routing::Matched
+        }
+        Some(Share { weight: Some(weight), .. }) => Routing::Weighted(*weight),
+        _ => Routing::Even,
+    };
+    StepShape { number: step.step, updated, stable, routing: is_routed.then_some(routing) }
 }
 
 /// `None` if the rollout has no checks. Its RolloutCheck is one of `objects`, or else that of the cluster.
@@ -28,13 +102,16 @@ pub(super) async fn planned(
     let name = rollout["metadata"]["annotations"][CHECK_ANNOTATION]
         .as_str()
         .filter(|it| !it.is_empty())?;
-    let (seconds_per_step, words) =
-        match find(rollout, name, objects, session).await.and_then(timing) {
-            Ok((seconds, words)) => (Some(seconds), words),
-            Err(why) => (None, why),
-        };
-    let message = format!("RolloutCheck {name} {words}");
-    Some(PlannedChecks { name: name.to_owned(), seconds_per_step, message })
+    let spec = find(rollout, name, objects, session).await.and_then(read);
+    let words =
+        spec.as_ref().map_or_else(String::clone, |it| show::checks::timing(it, "step", &[]));
+    Some(PlannedChecks {
+        name: name.to_owned(),
+        seconds_per_step: spec.as_ref().ok().map(|it| it.time_per_step().as_secs()),
+        message: format!("{KIND} {name} {words}"),
+        steps: Vec::new(),
+        spec: spec.ok(),
+    })
 }
 
 /// The error follows the RolloutCheck's name in a sentence.
@@ -64,14 +141,12 @@ async fn find(
     }
 }
 
-fn timing(object: Value) -> Result<(i64, String), String> {
+fn read(object: Value) -> Result<Spec, String> {
     let invalid =
         |why: String| format!("is invalid, and a release waits until it is corrected: {why}");
     let check: RolloutCheck =
         serde_json::from_value(object).map_err(|it| invalid(it.to_string()))?;
-    let spec =
-        check.spec.to_engine().map_err(|it| invalid(format!("{}: {}", it.path, it.message)))?;
-    Ok((spec.time_per_step().as_secs(), show::checks::timing(&spec, "step")))
+    check.spec.to_engine().map_err(|it| invalid(format!("{}: {}", it.path, it.message)))
 }
 
 #[cfg(test)]
@@ -100,7 +175,7 @@ mod tests {
                 Some(780),
                 "error-limit) holds each step for about 13m after",
             ),
-            (&[], Some(&with), Some(60), "a step that leaves no stable Pod is not checked"),
+            (&[], Some(&with), Some(60), "(cpu) holds each step for about 1m"),
             (&[], Some(&without), None, "RolloutCheck web does not exist"),
             (&[], None, None, "RolloutCheck web is not in the files"),
         ] {

@@ -8,6 +8,7 @@ use std::time::Duration;
 use api::bedrock::{Desired, drift, immutable_changes};
 use cluster::cached::CachedBudget;
 use cluster::{Caches, Clock, Front, Key, Kind};
+use engine::analysis::StepShape;
 use engine::explain::Hold;
 use engine::front::statefulset_rollout::World;
 use engine::front::statefulset_rollout::plan::{Plan, plan, return_to};
@@ -73,6 +74,9 @@ pub(super) struct PercentPlan {
     domain: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     hold: Option<Blocker>,
+    /// The comparisons that the release has made; `None` if nothing is going to be checked.
+    #[serde(skip)]
+    compared: Option<Vec<String>>,
 }
 
 /// A Pod that would be replaced.
@@ -114,6 +118,13 @@ impl From<&Hold> for Blocker {
 
 impl PercentPlan {
     pub(super) fn with(self, checks: Option<PlannedChecks>, group: Option<PlannedGroup>) -> Self {
+        let updated = self.target.max(self.moved);
+        let stable = self.replicas.saturating_sub(updated);
+        let shape = StepShape { number: self.percent.into(), updated, stable, routing: None };
+        let checks = match &self.compared {
+            Some(compared) => checks.map(|it| it.at(&[shape], compared, "%")),
+            None => checks,
+        };
         Self { checks, group, ..self }
     }
 
@@ -283,7 +294,12 @@ fn of(
     };
     let Plan { replicas, percent, target, moved, order, at_once, now, hold, pace, guard } = plan;
     let needed = !order.is_empty();
+    let open = world.status.check.as_ref().filter(|it| it.is_open() && !applies);
+    let goes_back =
+        returns_to.as_ref().is_some_and(|it| world.status.history.finished.contains(it));
+    let compared = open.and_then(|it| it.baseline.clone()).unwrap_or_default().compared;
     PercentPlan {
+        compared: (open.is_some() || (applies && !goes_back)).then_some(compared),
         applies,
         returns_to,
         percent: percent.get(),

@@ -9,6 +9,7 @@ use api::progress::RolloutProgress;
 use api::update_rules::UpdateRules;
 use cluster::Kind;
 use cluster::cached::CachedBudget;
+use engine::analysis::StepShape;
 use engine::front::Style;
 use serde::Serialize;
 use serde_json::Value;
@@ -20,7 +21,7 @@ use verbs::state::RolloutState;
 use verbs::view::plan::{StepView, WorkloadSize, steps, with_traffic};
 use verbs::view::traffic::objects;
 
-use super::checks::PlannedChecks;
+use super::checks::{PlannedChecks, shape};
 use super::group::PlannedGroup;
 use super::pace::{beside, bounds, order, tolerates};
 use crate::command::lint::{budgets, cross};
@@ -84,11 +85,13 @@ pub(super) struct StepsPlan {
     /// What may surprise.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     notes: Vec<String>,
+    #[serde(skip)]
+    shapes: Vec<StepShape>,
 }
 
 impl StepsPlan {
     pub(super) fn with(self, checks: Option<PlannedChecks>, group: Option<PlannedGroup>) -> Self {
-        Self { checks, group, ..self }
+        Self { checks: checks.map(|it| it.at(&self.shapes, &[], "")), group, ..self }
     }
 }
 
@@ -180,7 +183,9 @@ pub(super) fn planned(
     // The annotations choose among Pods that are not known here.
     let by_ordinal =
         kind == Some(Kind::StatefulSet) && verbs::view::rules::order(&rules, &[]).is_none();
+    let is_routed = matches!(routing, Ok(Some(_)));
     Ok(StepsPlan {
+        shapes: views.iter().map(|it| shape(it, asked.style, replicas, is_routed)).collect(),
         style: seen.spec.style_name(),
         routes: routing.ok().flatten().map(|it| objects(&it.targets)).unwrap_or_default(),
         blocked: unroutable
@@ -297,7 +302,8 @@ pub(super) fn render(plan: &StepsPlan, paint: Paint, room: usize) -> String {
     let last = plan.steps.len().saturating_sub(1);
     let row = |(index, step): (usize, &PlannedStep)| -> Vec<Cell> {
         let number = |number: Option<u32>| number.map(|n| n.to_string()).unwrap_or_default();
-        let then = match (step.view.pause.as_str(), plan.checks.is_some()) {
+        let is_checked = plan.checks.as_ref().is_some_and(|it| it.hold(step.view.step));
+        let then = match (step.view.pause.as_str(), is_checked) {
             ("approval", false) => "waits for an approval".to_owned(),
             ("approval", true) => "waits for its checks and an approval".to_owned(),
             ("none", false) if index == last => "ends".to_owned(),
@@ -329,6 +335,7 @@ pub(super) fn render(plan: &StepsPlan, paint: Paint, room: usize) -> String {
         &heading,
         &plan.steps.iter().enumerate().map(row).collect::<Vec<_>>(),
     ));
+    text.extend(plan.checks.as_ref().map(|it| it.notes(paint)));
     for note in &plan.notes {
         text.push_str(&format!("{}: {note}\n", paint.text(Tone::Busy, "note")));
     }

@@ -80,6 +80,7 @@ pub(in crate::command::plan) fn render(plan: &PercentPlan, paint: Paint, room: u
         text.push('\n');
         text.push_str(&pod_table(&plan.order, &groups, paint));
     }
+    text.extend(plan.checks.as_ref().map(|it| it.notes(paint)));
     text
 }
 
