@@ -179,14 +179,11 @@ fn hold(
     let ahead = clusters_of(
         release.unfinished().filter(|other| other.setup.goes_first && !is_through(other, phase)),
     );
-    (!target.setup.goes_first && !ahead.is_empty()).then(|| {
-        StateReason::new(
-            ReasonCode::WaitsForClusters,
-            format!("after {ahead}"),
-            now,
-            format!("{ahead} must reach {phase}% first."),
-        )
-    })
+    if target.setup.goes_first || ahead.is_empty() {
+        return checks::hold_follower(release, target, phase, now);
+    }
+    let message = format!("{ahead} must reach {phase}% first.");
+    Some(StateReason::new(ReasonCode::WaitsForClusters, format!("after {ahead}"), now, message))
 }
 
 fn status(
@@ -252,10 +249,10 @@ fn status(
     (Running, StateReason::new(ReasonCode::Moving, label, now, message))
 }
 
-/// After a freeze, a target is as good as paused: it needs a person, and `resume` lets it go on.
+/// A target whose hold needs a person is as good as paused: `resume` lets it go on.
 fn held(reason: StateReason) -> (ReleaseState, StateReason) {
     match reason.code {
-        ReasonCode::FreezeEnded => (ReleaseState::Paused, reason),
+        ReasonCode::FreezeEnded | ReasonCode::NotPassed => (ReleaseState::Paused, reason),
         _ => (ReleaseState::Held, reason),
     }
 }
@@ -339,6 +336,7 @@ fn news(
         _ if was == *state && same_code => return events,
         _ if reason.code == ReasonCode::Frozen => "target.frozen",
         _ if reason.code == ReasonCode::FreezeEnded => "target.freezeEnded",
+        _ if reason.code == ReasonCode::NotPassed => "target.notPassed",
         ReleaseState::Blocked => "target.blocked",
         ReleaseState::Failed if was != ReleaseState::Failed => ReleaseEvent::TARGET_FAILED,
         ReleaseState::Done => "target.finished",

@@ -26,6 +26,7 @@ pub mod present;
 mod reasons;
 mod overwrites;
 mod side_effects;
+pub mod rejected;
 pub mod retire;
 mod status;
 pub mod steps;

@@ -221,12 +221,18 @@ impl ReasonScope {
             ),
             ChecksUnavailable => pair(
                 "can't write the check",
-                "It needs the RolloutCheck definition, the right to get, create and patch \
-                 rolloutchecks, and a name that is free. Fix that, or remove check from bedrock.yaml.",
+                "It needs an operator and a RolloutCheck definition that know all its fields, the \
+                 right to get, create and patch rolloutchecks, and a name that is free. Fix that, or \
+                 change check in bedrock.yaml.",
             ),
+            RevisionRejected => {
+                pair("rejected earlier", &format!("{leave}, or retry to release it again."))
+            }
             Checking | Moving | NotSeenYet | PhaseReached | Paused | WaitsForClusters
-            | StoppedByFailure | Frozen | FreezeEnded | Succeeded | RolledBack | Superseded
-            | Cancelled | Other => pair("see details", &or_roll_back("Fix the cause", back)),
+            | StoppedByFailure | NotPassed | Frozen | FreezeEnded | Succeeded | RolledBack
+            | Superseded | Cancelled | Other => {
+                pair("see details", &or_roll_back("Fix the cause", back))
+            }
         }
     }
 
@@ -242,7 +248,7 @@ impl ReasonScope {
             (ServiceDown | Degraded, []) => vec!["get", "pods"],
             (PodsCrash, [pod, ..]) => vec!["logs", "--previous", pod],
             (ChecksUnavailable, _) => vec!["get", api::checks::PLURAL],
-            (CheckFailed | CheckInconclusive, _)
+            (CheckFailed | CheckInconclusive | RevisionRejected, _)
             | (BudgetNeverAllows | WriteRefused | OwnedByAnother | InvalidManifest, _)
             | (_, []) => {
                 vec!["describe", &object]

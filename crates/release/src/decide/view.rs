@@ -73,6 +73,7 @@ impl Viewer<'_> {
             },
             policy: None,
             why_manual: checks::why_manual(release, self.now),
+            rolled_back_for: checks::rolled_back_for(release),
             phases: Vec::new(),
             targets: Vec::new(),
             verbs: None,

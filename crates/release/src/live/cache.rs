@@ -178,7 +178,9 @@ impl<'a> WorkloadObjects<'a> {
         let stable = rollout.common().stable_revision.as_deref()?;
         let is_settled = match rollout {
             AnyRollout::ByPercent(it) => {
-                it.common.metadata.is_current && it.set.update_revision.as_deref() == Some(stable)
+                it.common.metadata.is_current
+                    && !it.holds_rejected
+                    && it.set.update_revision.as_deref() == Some(stable)
             }
             AnyRollout::BySteps(_) => rollout.is_idle() && !self.workload?.is_held,
         };

@@ -39,6 +39,8 @@ pub struct RolloutCommon {
     /// The revision that finished last: a ControllerRevision's name, or a ReplicaSet's hash.
     pub stable_revision: Option<Box<str>>,
     pub check: Option<Box<CheckStatus>>,
+    /// The stable revision of `check` is among those that the operator has seen finish.
+    pub compares_with_finished: bool,
 }
 
 impl RolloutCommon {
@@ -59,6 +61,8 @@ pub struct LiveStatefulsetRollout {
     /// Why it has paused or failed.
     pub stopped: Option<LiveCondition>,
     pub set: PodSet,
+    /// Its template may be a rejected one, although the StatefulSet has the stable one.
+    pub holds_rejected: bool,
     /// The letter of each Pod, as in [`crate::model::PodGrid`].
     pub letters: Box<str>,
     pub leaked: Box<[String]>,
@@ -132,7 +136,7 @@ impl<'a> AnyRollout<'a> {
     }
 
     /// Whether no release is under way.
-    pub(crate) fn is_idle(self) -> bool {
+    pub fn is_idle(self) -> bool {
         match self {
             Self::ByPercent(it) => {
                 it.phase == Some(statefulset_rollout::Phase::Done)
@@ -174,10 +178,12 @@ impl LiveObject for LiveStatefulsetRollout {
                 slack_url: slack_url(object),
                 stable_revision: stable_revision(object),
                 check: progress.check.clone().map(Box::new),
+                compares_with_finished: compares_with_finished(object),
             },
             phase: progress.known_phase(),
             stopped: stopped.filter(|it| it.known_reason() != Some(Reason::Completed)).map(problem),
             set,
+            holds_rejected: object["status"]["rejected"]["held"] == true,
             letters: progress.pods.iter().map(letter).collect(),
             leaked: leaked.map(|pod| pod.name.clone()).collect(),
             domain: progress.domain.as_deref().map(Box::from),
@@ -214,6 +220,7 @@ impl LiveObject for LiveRollout {
                 slack_url: slack_url(object),
                 stable_revision: stable_revision(object),
                 check: progress.check.clone().map(Box::new),
+                compares_with_finished: compares_with_finished(object),
             },
             phase: progress.known_phase(),
             stage: progress.stage(),
@@ -266,6 +273,11 @@ fn stable_revision(rollout: &Value) -> Option<Box<str>> {
     // Another operator keeps no history.
     text(&status["history"]["finished"][0])
         .or_else(|| text(&status[api::batches::release_field(status)]["stableRevision"]))
+}
+
+fn compares_with_finished(rollout: &Value) -> bool {
+    let status = &rollout["status"];
+    items(&status["history"]["finished"]).any(|it| *it == status["check"]["stableRevision"])
 }
 
 fn letter(pod: &PodProgress) -> char {

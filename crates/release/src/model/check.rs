@@ -1,7 +1,7 @@
 //! The checks of a release, and what a cluster's operator has made of them.
 
 use bedrock::{OnFailure, Orchestration, Promotion};
-use engine::analysis::{Number, Verdict};
+use engine::analysis::{Number, Reason, Verdict};
 use engine::gate::{CheckRecord, CheckStatus, PastLook};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -46,7 +46,7 @@ named_enum! {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct CheckView {
-    /// The worst of its checks'.
+    /// The worst of its checks', or `Skipped` if a comparison was never made.
     pub verdict: CheckVerdict,
     pub revision: String,
     /// A Rollout's step from 1, or a StatefulsetRollout's percentage.
@@ -72,7 +72,8 @@ pub struct CheckView {
 pub struct CheckRow {
     pub name: String,
     pub verdict: CheckVerdict,
-    /// Such as `WorseThanStable` or `NoData`. More may be added.
+    /// Why it has that verdict. The examples are today's reasons, and more may be added.
+    #[schemars(extend("examples" = reasons()))]
     pub reason: String,
     pub message: String,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -102,7 +103,8 @@ impl ReleasePolicy {
     /// `None` if the stage leaves everything to people.
     pub(crate) fn of(orchestration: &Orchestration) -> Option<Self> {
         let Orchestration { check, on_failure, promote, .. } = orchestration;
-        let checks = check.iter().flat_map(|it| it.spec().checks).map(CheckDefinition::from);
+        let checks =
+            check.iter().flat_map(|it| it.spec().expanded_checks()).map(CheckDefinition::from);
         (check.is_some() || *on_failure != OnFailure::Hold).then(|| Self {
             promote: *promote,
             on_failure: *on_failure,
@@ -179,10 +181,21 @@ impl CheckView {
         }
     }
 
-    /// The first check with the step's verdict.
+    /// The first check with the step's verdict. Those of other steps come last.
     pub fn worst(&self) -> Option<&CheckRow> {
-        self.checks.iter().find(|it| it.verdict == self.verdict)
+        let alike = self.checks.iter().filter(|it| it.verdict == self.verdict);
+        alike.min_by_key(|it| it.has_reason(Reason::OtherStep))
     }
+}
+
+impl CheckRow {
+    pub(crate) fn has_reason(&self, reason: Reason) -> bool {
+        self.reason == reason.name()
+    }
+}
+
+fn reasons() -> Vec<&'static str> {
+    Reason::ALL.iter().map(|it| it.name()).collect()
 }
 
 impl From<&CheckRecord> for CheckRow {

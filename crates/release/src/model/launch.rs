@@ -146,6 +146,9 @@ pub struct LaunchPlan {
     /// Left out if it has no checks and does nothing by itself.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub policy: Option<super::ReleasePolicy>,
+    /// The checks that cannot run as usual, in a sentence for each phase and cause.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub check_notes: Vec<String>,
     pub in_the_way: Vec<ReleaseView>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rollback: Option<PlannedRollback>,

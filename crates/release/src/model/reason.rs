@@ -79,6 +79,8 @@ pub enum ReasonCode {
     CheckFailed,
     CheckInconclusive,
     ChecksUnavailable,
+    NotPassed,
+    RevisionRejected,
     Succeeded,
     RolledBack,
     Superseded,
@@ -179,7 +181,8 @@ impl ReasonCode {
             | ChangedSincePlan | ClusterSilent | NoProgress | WorkloadDeleted | InvalidManifest
             | UnknownRelease | StableRevisionUnreadable | ClusterNotConfigured
             | Frozen | FreezeEnded | NamespaceUnavailable | NodeUnavailable | GroupMemberDown
-            | Checking | CheckFailed | CheckInconclusive | ChecksUnavailable
+            | Checking | CheckFailed | CheckInconclusive | ChecksUnavailable | NotPassed
+            | RevisionRejected
             | Succeeded | RolledBack | Superseded | Cancelled | Other => Culprit::Rollout,
         }
     }
@@ -212,6 +215,7 @@ impl From<Reason> for ReasonCode {
             PodsNotReady => Self::PodsNotReady,
             CheckFailed => Self::CheckFailed,
             CheckInconclusive => Self::CheckInconclusive,
+            RevisionRejected => Self::RevisionRejected,
             Paused | PauseRequested => Self::Paused,
             PodsRestarting => Self::PodsCrash,
             EvictionRefused | CannotWriteStatefulSet | CannotWriteWorkload => Self::WriteRefused,
@@ -232,7 +236,7 @@ impl From<Reason> for ReasonCode {
             | MinReadyDegradedMissingAnnotations | MinReadyDegradedDriftDetected
             | MaxUnavailableReached | OtherDomainDown | DomainLabelMissing | WaitingForNodes
             | NodesForbidden | CannotChoosePods | InvalidAnnotation | WaitingForChecks
-            | ThirdVersionHeld | RevisionRejected | NodesLost | WaitingForTurn
+            | ThirdVersionHeld | NodesLost | WaitingForTurn
             | TrafficForbidden | TrafficTargetNotFound | CannotRoute
             | StableDown | CanaryDown | TooFewStablePods | RoutingPending | RoutingUndone
             | AbandonedPodsServe | UnknownIngressController | LookupForbidden | SharedService

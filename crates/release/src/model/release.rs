@@ -62,6 +62,9 @@ pub struct ReleaseView {
     /// Why it waits for a person, although it has `promote: Automatic`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub why_manual: Option<String>,
+    /// What was wrong when it was rolled back, such as the failed check with its numbers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub rolled_back_for: Option<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub phases: Vec<PhaseView>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

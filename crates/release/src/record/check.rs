@@ -18,6 +18,9 @@ pub struct CheckStanding {
     pub paused: bool,
     /// What a person has said about the current attempt's verdict.
     pub answer: Option<CheckAnswer>,
+    /// The phase to which a person has let it follow first clusters that have no pass.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub follows_to: Option<u8>,
 }
 
 /// It names what the person saw, so that it reaches no later step or failure.

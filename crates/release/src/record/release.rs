@@ -105,6 +105,10 @@ impl ReleaseRecord {
         self.phases.iter().copied().find(|phase| *phase > self.phase())
     }
 
+    pub(crate) fn promotes_itself(&self) -> bool {
+        self.details.policy.as_ref().is_some_and(crate::model::ReleasePolicy::promotes)
+    }
+
     pub fn target(&self, cluster: &str) -> Option<&TargetRecord> {
         self.targets.iter().find(|target| target.cluster == cluster)
     }

@@ -270,6 +270,10 @@ impl TargetRecord {
             .then(|| reason.label.clone())
     }
 
+    pub(crate) fn has_ever_failed(&self) -> bool {
+        self.attempts.iter().any(|it| it.result == Some(AttemptResult::Failed))
+    }
+
     /// Silence hides every state but a failure and the end.
     pub fn state(&self) -> ReleaseState {
         match self.known_state() {

@@ -2,6 +2,7 @@
 //! whose services have no checks needs neither its definition nor a permission.
 
 use futures::future::join_all;
+use release::decide::checks::pruned;
 use release::decide::namespace::NamespaceSet;
 use release::decide::plan::FoundChecks;
 use release::live::{LiveMetadata, ObjectKind};
@@ -18,10 +19,17 @@ impl Fleet {
         name: &str,
         spec: &Value,
     ) -> FoundChecks {
+        let check = &json!({
+            "apiVersion": api::checks::API_VERSION,
+            "kind": api::checks::KIND,
+            "metadata": {"name": name},
+            "spec": spec,
+        });
         let answers = places.into_iter().map(|(cluster, namespace)| async move {
             let session = self.session(&cluster, &namespace)?.dry_run();
-            let answer = match timeout(PATIENCE, try_write(&session, name, spec)).await.ok()? {
-                Ok(found) => Ok(found.as_ref().map(LiveMetadata::read)),
+            let answer = match timeout(PATIENCE, try_write(&session, name, check)).await.ok()? {
+                Ok((found, stored)) => pruned(check, &stored, &cluster)
+                    .map_or_else(|| Ok(found.as_ref().map(LiveMetadata::read)), Err),
                 Err(error) => Err(check_refusal(&cluster, &error)?),
             };
             Some((cluster, answer))
@@ -30,23 +38,24 @@ impl Fleet {
     }
 }
 
-/// Returns the object that is there.
-async fn try_write(dry: &Session, name: &str, spec: &Value) -> Result<Option<Value>, VerbError> {
+/// Returns the object that is there, and what would be stored.
+async fn try_write(
+    dry: &Session,
+    name: &str,
+    check: &Value,
+) -> Result<(Option<Value>, Value), VerbError> {
     let kind = ObjectKind::RolloutCheck;
     let all = collection(kind, &dry.namespace);
     let (path, title) = (format!("{all}/{name}"), format!("{kind} {}/{name}", dry.namespace));
     let found = dry.find(&path, &title).await?;
-    let check = json!({
-        "apiVersion": api::checks::API_VERSION,
-        "kind": api::checks::KIND,
-        "metadata": {"name": name},
-        "spec": spec,
-    });
-    match found {
-        Some(_) => dry.merge(&path, &check, &title).await?,
-        None => dry.create(&all, &check, &title).await?,
+    let stored = match found {
+        Some(_) => {
+            let replace = json!([{"op": "add", "path": "/spec", "value": check["spec"]}]);
+            dry.patch(&path, &replace, &title).await?
+        }
+        None => dry.create(&all, check, &title).await?,
     };
-    Ok(found)
+    Ok((found, stored))
 }
 
 /// Words an error that says that a cluster is not set up for checks.
@@ -56,6 +65,10 @@ pub(crate) fn check_refusal(cluster: &str, error: &VerbError) -> Option<String> 
         VerbError::Forbidden(_) => {
             Some(format!("The server may not write RolloutChecks in {cluster}: {error}"))
         }
+        // The server has validated it, so the cluster has other rules.
+        VerbError::Failed(_) => Some(format!(
+            "{cluster} refuses the RolloutCheck, so its Sluice may be older than the server: {error}"
+        )),
         _ => None,
     }
 }

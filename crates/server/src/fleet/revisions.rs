@@ -1,10 +1,11 @@
-//! Reads the stable revisions of half-finished rollouts. Plans seldom need one, so no watch keeps them.
+//! Reads the stable revisions of rollouts. Plans and rollbacks seldom need one, so no watch keeps them.
 
 use bedrock::{ServiceKind, workload_name};
 use futures::future::join_all;
 use release::decide::plan::StableTemplates;
 use release::live::Site;
 use release::model::{LaunchRequest, passes};
+use release::record::{ReleaseRecord, TargetRecord};
 use serde_json::Value;
 use tracing::debug;
 
@@ -32,6 +33,22 @@ impl Fleet {
         join_all(reads).await.into_iter().flatten().collect()
     }
 
+    /// The Pod template of a revision of a target's workload, if it can be read.
+    pub(crate) async fn template_of(
+        &self,
+        release: &ReleaseRecord,
+        target: &TargetRecord,
+        revision: &str,
+    ) -> Option<Value> {
+        let revision = StableRevision {
+            cluster: target.cluster.clone(),
+            namespace: target.setup.namespace.clone(),
+            revision: revision.to_owned(),
+            object: object(release.details.kind, &release.workload(), revision),
+        };
+        self.template(&revision).await
+    }
+
     fn stable_revisions(
         &self,
         request: &LaunchRequest,
@@ -47,10 +64,7 @@ impl Fleet {
                 cluster: cluster.clone(),
                 namespace: cache.namespace.clone(),
                 revision: revision.to_owned(),
-                object: match live.kind {
-                    ServiceKind::StatefulSet => format!("controllerrevisions/{revision}"),
-                    ServiceKind::Deployment => format!("replicasets/{name}-{revision}"),
-                },
+                object: object(live.kind, &name, revision),
             })
         });
         revisions.collect()
@@ -71,5 +85,12 @@ impl Fleet {
                 None
             }
         }
+    }
+}
+
+fn object(kind: ServiceKind, workload: &str, revision: &str) -> String {
+    match kind {
+        ServiceKind::StatefulSet => format!("controllerrevisions/{revision}"),
+        ServiceKind::Deployment => format!("replicasets/{workload}-{revision}"),
     }
 }

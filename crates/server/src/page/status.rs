@@ -176,7 +176,10 @@ impl ReleaseText for ReleaseView {
             (ReleaseState::Paused, _) => {}
             _ => sentences.extend(self.reason.remedy.clone()),
         }
-        sentences.extend(self.why_manual.clone());
+        sentences
+            .extend(self.why_manual.clone().filter(|_| self.reason.code != ReasonCode::NotPassed));
+        sentences
+            .extend(self.rolled_back_for.iter().map(|it| format!("Before the rollback: {it}")));
         for target in &self.targets {
             let (name, cluster) = (&target.name, &target.cluster);
             let missing = target.missing.iter();

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use api::checks::CHECK_ANNOTATION;
+use api::checks::{CHECK_ANNOTATION, CLUSTER_ANNOTATION};
 use http::StatusCode;
 use release::ErrorCode;
 use release::model::ReasonCode::{
@@ -24,6 +24,8 @@ on_both_kinds!(
     a_good_version_needs_nobody_and_its_way_back_is_not_checked,
     a_failure_in_one_cluster_rolls_back_all,
     a_failure_holds_until_a_person_retries_or_skips,
+    a_way_back_that_the_operator_does_not_know_is_not_checked,
+    a_failure_holds_no_rollback_that_drops_the_check,
 );
 
 const BY_ITSELF: &str = "promote: Automatic, on_failure: RollBack,";
@@ -44,10 +46,12 @@ fn set_errors(cluster: &TestCluster, value: f64) {
     cluster.services.prometheus.set("errors", move |_| Some(value));
 }
 
+fn rollout(kind: &str) -> &'static str {
+    if kind == "Deployment" { "rollouts/web-dev" } else { "statefulsetrollouts/web-dev" }
+}
+
 async fn annotation(cluster: &TestCluster, kind: &str) -> Value {
-    let plural = if kind == "Deployment" { "rollouts" } else { "statefulsetrollouts" };
-    cluster.get(&format!("{plural}/web-dev")).await["metadata"]["annotations"][CHECK_ANNOTATION]
-        .clone()
+    cluster.get(rollout(kind)).await["metadata"]["annotations"][CHECK_ANNOTATION].clone()
 }
 
 async fn has_check(cluster: &TestCluster) -> bool {
@@ -88,7 +92,10 @@ async fn a_good_version_needs_nobody_and_its_way_back_is_not_checked(kind: &str)
     rig.verb(&id, Rollback).await;
     rig.until_all(&id, RolledBack).await;
     let cluster = rig.cluster("a");
-    assert_eq!((cluster.pods_at("v1").await, annotation(cluster, kind).await), (4, Value::Null));
+    assert_eq!(
+        (cluster.pods_at("v1").await, annotation(cluster, kind).await),
+        (4, json!("web-dev"))
+    );
     assert!(has_check(cluster).await);
     rig.install(plain(kind, "v3", &names)).await;
     assert!(!has_check(cluster).await);
@@ -106,6 +113,9 @@ async fn a_failure_in_one_cluster_rolls_back_all(kind: &str) {
     assert_eq!((errors.verdict, errors.limit), (CheckVerdict::Failed, Some(5.0)));
     for name in names {
         assert_eq!(rig.cluster(name).pods_at("v1").await, 4);
+        // Without the check's name, an older operator forgets when v2 ran.
+        let kept = &rig.cluster(name).get(rollout(kind)).await["metadata"]["annotations"];
+        assert_eq!([&kept[CHECK_ANNOTATION], &kept[CLUSTER_ANNOTATION]], ["web-dev", name]);
     }
     assert_eq!(
         audited(&rig, &id, "rollback").await,
@@ -238,4 +248,68 @@ async fn a_cluster_that_is_not_set_up_for_checks_stops_only_releases_that_have_t
     rig.until_all(&id, RolledBack).await;
     let next = rig.launch(plain(kind, "v3", &["a"])).await.id;
     rig.until_all(&next, PhaseReached).await;
+}
+
+async fn a_way_back_that_the_operator_does_not_know_is_not_checked(kind: &str) {
+    let rig = Rig::start(&["a"]).await;
+    let cluster = rig.cluster("a");
+    rig.install(plain(kind, "v1", &["a"])).await;
+    set_errors(cluster, 1.0);
+    let id = rig.launch(edited(checked(kind, "v2", &["a"], ""), "[25, 100]", "[100]")).await.id;
+    rig.until_all(&id, Succeeded).await;
+    let newest = &cluster.get(rollout(kind)).await["status"]["history"]["finished"][0];
+    let forgotten = json!({"status": {"history": {"finished": [newest]}}});
+    cluster.send("PATCH", &format!("{}/status", rollout(kind)), forgotten).await;
+
+    set_errors(cluster, 9.0);
+    rig.verb(&id, Rollback).await;
+    rig.until_all(&id, RolledBack).await;
+    assert_eq!((cluster.pods_at("v1").await, annotation(cluster, kind).await), (4, Value::Null));
+}
+
+async fn a_failure_holds_no_rollback_that_drops_the_check(kind: &str) {
+    let rig = Rig::start(&["a"]).await;
+    let cluster = rig.cluster("a");
+    rig.install(plain(kind, "v1", &["a"])).await;
+    set_errors(cluster, 9.0);
+    cluster.interfere(|request| {
+        let is_revision = ["/controllerrevisions/", "/replicasets/"]
+            .iter()
+            .any(|it| request.uri().path().contains(it));
+        is_revision.then_some(Interference::Refuse(StatusCode::FORBIDDEN))
+    });
+    let id = rig.launch(checked(kind, "v2", &["a"], BY_ITSELF)).await.id;
+    rig.until_all(&id, RolledBack).await;
+    assert_eq!((cluster.pods_at("v1").await, annotation(cluster, kind).await), (4, Value::Null));
+}
+
+#[tokio::test]
+async fn a_cluster_that_drops_or_refuses_a_field_of_the_check_is_named() {
+    let (kind, rig) = ("Deployment", Rig::start(&["a"]).await);
+    let cluster = rig.cluster("a");
+    rig.install(plain(kind, "v1", &["a"])).await;
+    let launch = edited(checked(kind, "v2", &["a"], ""), "max: 5", "max: 5, steps: [100]");
+    let older: [(fn() -> Interference, &str); 2] = [
+        (|| Interference::Refuse(StatusCode::UNPROCESSABLE_ENTITY), "a refuses the RolloutCheck"),
+        (|| Interference::Mutate("\"steps\"", "\"unknown\""), "in a is too old for steps"),
+    ];
+    for (answer, words) in older {
+        cluster.interfere(move |request| {
+            let writes = request.method() != http::Method::GET;
+            (writes && request.uri().path().contains("rolloutchecks")).then(answer)
+        });
+        let mut plan = rig.releases.plan(&caller(), &launch).await.unwrap();
+        let reason = plan.targets.remove(0).reason.unwrap();
+        assert!(reason.code == ChecksUnavailable && reason.message.contains(words), "{reason:?}");
+    }
+    let id = rig.launch(launch).await.id;
+    rig.until_all(&id, ChecksUnavailable).await;
+    assert_eq!((has_check(cluster).await, cluster.pods_at("v2").await), (false, 0));
+
+    cluster.interfere(|_| None);
+    rig.until_all(&id, PhaseReached).await;
+    assert_eq!(
+        cluster.get("rolloutchecks/web-dev").await["spec"]["checks"][0]["steps"],
+        json!([2])
+    );
 }

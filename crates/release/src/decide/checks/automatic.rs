@@ -1,13 +1,13 @@
 //! `promote: Automatic` and `on_failure: RollBack`: the verbs that the server asks for itself. They
 //! go through the same function as a person's, with the same refusals and events.
 
+use super::pass;
 use crate::decide::ownership::Ownership;
 use crate::decide::view::Viewer;
 use crate::decide::{clusters_of, freeze, verb};
 use crate::live::FleetCache;
 use crate::model::{
-    AccessRole, CheckVerdict, Moment, ReasonCode, ReleaseOutcome, ReleasePolicy, ReleaseState,
-    ReleaseVerb, Through, VerbRequest,
+    AccessRole, Moment, ReasonCode, ReleaseOutcome, ReleaseState, ReleaseVerb, Through, VerbRequest,
 };
 use crate::record::{ReleaseRecord, TargetRecord};
 use crate::{Caller, Claim, ReleaseSettings};
@@ -72,7 +72,7 @@ fn is_bad_version(target: &TargetRecord) -> bool {
 }
 
 fn promotion(release: &ReleaseRecord, now: Moment) -> Option<(ReleaseVerb, VerbRequest)> {
-    release.next_phase().filter(|_| promotes(release))?;
+    release.next_phase().filter(|_| release.promotes_itself())?;
     let waits = |it: &TargetRecord| it.state() == ReleaseState::Waiting;
     (release.unfinished().all(waits) && why_manual(release, now).is_none()).then(|| {
         let note = Some("every cluster has passed its checks".to_owned());
@@ -81,30 +81,28 @@ fn promotion(release: &ReleaseRecord, now: Moment) -> Option<(ReleaseVerb, VerbR
     })
 }
 
-fn promotes(release: &ReleaseRecord) -> bool {
-    release.details.policy.as_ref().is_some_and(ReleasePolicy::promotes)
-}
-
-/// Why a release that promotes itself won't do so at this phase, however long it waits.
+/// Why a release that promotes itself won't get any further, however long it waits.
 pub(in crate::decide) fn why_manual(release: &ReleaseRecord, now: Moment) -> Option<String> {
-    let waiting = || release.unfinished().filter(|it| it.known_state() == ReleaseState::Waiting);
-    let next = release.next_phase().filter(|_| promotes(release) && waiting().next().is_some())?;
+    let forward =
+        || release.unfinished().filter(|it| release.promotes_itself() && !it.rolling_back);
+    let in_state = |state| forward().filter(move |it| it.known_state() == state);
     let withdrawn = clusters_of(release.targets.iter().filter(|it| {
         it.rolling_back || it.outcome.is_some_and(|it| it != ReleaseOutcome::Succeeded)
     }));
-    let unproven = clusters_of(waiting().filter(|it| !has_passed(it, release.phase())));
-    let cause = if !withdrawn.is_empty() {
-        format!("{} was withdrawn in {withdrawn}.", release.version)
-    } else if !unproven.is_empty() {
-        format!("{}% was reached without a pass in {unproven}.", release.phase())
-    } else {
-        // A promotion would clear a freeze that is over, and only a person may.
-        release.unfinished().find_map(|it| freeze::hold(release, it, next, now))?.message
+    let withdrawn = (!withdrawn.is_empty())
+        .then(|| format!("{} was withdrawn in {withdrawn}.", release.version));
+    let waits = in_state(ReleaseState::Waiting).next().is_some();
+    let cause = match release.next_phase().filter(|_| waits) {
+        Some(next) => withdrawn
+            .or_else(|| pass::missing(release, in_state(ReleaseState::Waiting)))
+            // A promotion would clear a freeze that is over, and only a person may.
+            .or_else(|| {
+                Some(forward().find_map(|it| freeze::hold(release, it, next, now))?.message)
+            }),
+        None => in_state(ReleaseState::Paused).find_map(|it| {
+            let unproven = it.known_reason().filter(|it| it.code == ReasonCode::NotPassed);
+            withdrawn.clone().or_else(|| Some(unproven?.message.clone()))
+        }),
     };
-    Some(format!("It is not promoted automatically. {cause}"))
-}
-
-fn has_passed(target: &TargetRecord, phase: u8) -> bool {
-    let check = target.observed.check.as_ref();
-    check.is_some_and(|it| it.verdict == CheckVerdict::Passed && it.phase >= Some(phase))
+    Some(format!("It is not promoted automatically. {}", cause?))
 }

@@ -4,12 +4,16 @@
 mod automatic;
 mod hold;
 mod objects;
+mod pass;
 mod verdict;
+pub mod way_back;
 
 pub use automatic::act;
 pub(super) use automatic::why_manual;
 pub(super) use hold::{stop_others, stopped};
-pub use objects::{CheckWrite, next_write, objection, retire, stamp};
+pub use objects::{CheckWrite, next_write, objection, pruned, retire, stamp};
+pub(super) use pass::hold_follower;
 pub(super) use verdict::{
-    answered, check_skip, failure, is_judged, is_waivable, note, summary, waive, watching, worded,
+    answered, check_skip, failure, is_judged, is_waivable, note, rolled_back_for, summary, waive,
+    watching, worded,
 };

@@ -1,7 +1,12 @@
 //! What a target's writer does with the RolloutCheck, and with the annotations about it.
 
-use bedrock::{Objects, SERVICE_LABEL};
+use std::collections::BTreeSet;
 
+use api::checks::CLUSTER_ANNOTATION;
+use bedrock::{Objects, SERVICE_LABEL};
+use serde_json::Value;
+
+use crate::decide::listed;
 use crate::live::{AnyRollout, LiveMetadata};
 use crate::record::{CheckAnswer, ReleaseRecord, TargetRecord};
 
@@ -39,11 +44,29 @@ pub fn objection(check: &LiveMetadata, service: &str, cluster: &str) -> Option<S
     })
 }
 
+/// Names the fields of a RolloutCheck that a cluster's older definition has dropped without an error.
+pub fn pruned(sent: &Value, stored: &Value, cluster: &str) -> Option<String> {
+    let (sent, stored) = (&sent["spec"], &stored["spec"]);
+    let checks = sent["checks"].as_array()?.iter().enumerate();
+    let pairs = checks.map(|(index, it)| (it, &stored["checks"][index])).chain([(sent, stored)]);
+    let lost = BTreeSet::from_iter(pairs.flat_map(|(sent, stored)| {
+        let fields = sent.as_object().into_iter().flat_map(serde_json::Map::keys);
+        fields.filter(move |field| stored.get(field.as_str()).is_none())
+    }));
+    (!lost.is_empty()).then(|| {
+        format!("The definition of RolloutCheck in {cluster} is too old for {}", listed(lost))
+    })
+}
+
 /// Completes the objects of an attempt. `live` is the rollout that the writer has just read.
 pub fn stamp(objects: &mut Objects, target: &TargetRecord, live: Option<AnyRollout<'_>>) {
-    // After a success, the operator would take the earlier version for a new one.
+    // `way_back` decides whether the name returns.
     if target.rolling_back {
         return objects.drop_check();
+    }
+    if objects.check.is_some() {
+        objects.rollout["metadata"]["annotations"][CLUSTER_ANNOTATION] =
+            target.cluster.as_str().into();
     }
     let Some((answer, live)) = target.setup.checks.answer.as_ref().zip(live) else { return };
     let is_meant = live.check().is_some_and(|it| answer.is_about(&it));

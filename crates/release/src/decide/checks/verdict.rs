@@ -16,7 +16,10 @@ pub(in crate::decide) fn is_judged(target: &TargetRecord) -> bool {
 /// Copies the checks from a rollout that has the target's attempt. A rollback leaves the last ones,
 /// which show why it was needed.
 pub(in crate::decide) fn note(target: &mut TargetRecord, live: WorkloadObjects<'_>) {
-    let Some(rollout) = live.rollout.filter(|_| !target.rolling_back) else { return };
+    let Some(rollout) = live.rollout else { return };
+    if target.rolling_back {
+        return super::way_back::repair(target, rollout);
+    }
     let (known, launched) = (&target.observed.check, target.attempts.first().map(|it| it.asked));
     // A status keeps the checks of an earlier release, until another is checked.
     let is_ours = rollout.common().check.as_ref().is_some_and(|it| {
@@ -81,6 +84,18 @@ pub(in crate::decide) fn summary(target: &TargetRecord) -> &'static str {
 pub(in crate::decide) fn failure(target: &TargetRecord) -> Option<&CheckView> {
     let has_failed = target.known_reason().is_some_and(|it| it.code == ReasonCode::CheckFailed);
     target.observed.check.as_ref().filter(|_| has_failed)
+}
+
+/// What was wrong when the release was rolled back. A failed check goes before any other trouble.
+pub(in crate::decide) fn rolled_back_for(release: &ReleaseRecord) -> Option<String> {
+    let troubled = release.targets.iter().filter_map(|it| {
+        let failed = it.observed.check.as_ref().filter(|it| it.verdict == CheckVerdict::Failed);
+        Some((it, it.observed.rolled_back_for.as_ref()?, failed.and_then(CheckView::worst)))
+    });
+    let (target, trouble, row) =
+        troubled.min_by_key(|(it, _, row)| (row.is_none(), !it.has_ever_failed()))?;
+    let numbers = row.map(|it| format!(" {}", it.message)).unwrap_or_default();
+    Some(format!("{trouble} in {}.{numbers}", target.cluster))
 }
 
 /// Refuses a `skipChecks` that could mean nothing, or says nothing.

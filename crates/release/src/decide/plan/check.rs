@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 
 use bedrock::Objects;
+use engine::analysis::Forecast;
 
 use super::Planner;
-use crate::decide::checks;
+use crate::decide::{checks, clusters_of, narrow, total};
 use crate::live::{LiveMetadata, ObjectKind, WorkloadObjects};
 use crate::model::ReasonCode;
 use crate::record::{CheckStanding, TargetRecord};
@@ -45,11 +46,36 @@ impl Planner<'_> {
 
     /// The least time that the checks of all phases take.
     pub(super) fn check_seconds(&self, target: &TargetRecord) -> u32 {
+        total(self.forecast(target).iter().map(|it| narrow(it.time.as_secs())))
+    }
+
+    /// Names the checks that cannot run as usual, and their clusters unless it is the same in all.
+    pub(super) fn check_notes(&self) -> Vec<String> {
+        let mut notes = BTreeMap::<_, Vec<_>>::new();
+        for target in &self.release.targets {
+            for (&phase, forecast) in self.release.phases.iter().zip(self.forecast(target)) {
+                let stops =
+                    forecast.time.is_zero() && phase < 100 && self.release.promotes_itself();
+                let stop = stops.then(|| "nothing can pass, so it will wait for you".to_owned());
+                let exceptions = forecast.exceptions.iter().map(ToString::to_string);
+                for words in exceptions.chain(stop).enumerate() {
+                    notes.entry((phase, words)).or_default().push(target);
+                }
+            }
+        }
+        let sentences = notes.into_iter().map(|((phase, (_, words)), targets)| {
+            match targets.len() == self.release.targets.len() {
+                true => format!("At {phase}%, {words}."),
+                false => format!("At {phase}% in {}, {words}.", clusters_of(targets)),
+            }
+        });
+        sentences.collect()
+    }
+
+    /// One for each phase; none if the target is not checked.
+    fn forecast(&self, target: &TargetRecord) -> Vec<Forecast> {
         let check = self.stage.orchestration.check.as_ref().filter(|_| !target.has_no_phases());
-        let Some(spec) = check.and_then(|it| it.spec().to_engine().ok()) else { return 0 };
-        // At the last phase, no stable Pod is left to compare with.
-        let compares_only = spec.checks.iter().all(engine::analysis::Check::is_comparison);
-        let phases = crate::decide::narrow(self.release.phases.len()) - u32::from(compares_only);
-        crate::decide::narrow(spec.time_per_step().as_secs()).saturating_mul(phases)
+        let (kind, replicas) = (self.service.kind, target.observed.replicas);
+        check.map(|it| it.forecast(kind, &self.release.phases, replicas)).unwrap_or_default()
     }
 }

@@ -315,7 +315,7 @@ impl Planner<'_> {
     }
 
     fn finish(self) -> LaunchDraft {
-        let warnings = self.warnings();
+        let (warnings, check_notes) = (self.warnings(), self.check_notes());
         let kept = self.input.ownership.kept_outside(&self.stage.clusters);
         let Self {
             input: PlanInput { viewer, latest, .. },
@@ -387,6 +387,7 @@ impl Planner<'_> {
             phases: release.phases.clone(),
             seconds: longest(true).saturating_add(longest(false)),
             policy,
+            check_notes,
             in_the_way,
             rollback,
             targets,

@@ -8,7 +8,7 @@ use crate::decide::adopt::workload_of;
 use crate::decide::{foreign, listed};
 use crate::ids::short_hash;
 use crate::live::{AnyRollout, LiveMetadata, NamespaceCache, WorkloadObjects, template_hash};
-use crate::model::{LaunchPlan, PlannedRepeat, ReleaseOutcome, ReleaseState, Repeat};
+use crate::model::{LaunchPlan, PlannedRepeat, ReasonCode, ReleaseOutcome, ReleaseState, Repeat};
 use crate::record::{ReleaseRecord, TargetRecord};
 
 /// What the comparison of specs leaves out. The Pod template has its own check, the steps belong to
@@ -139,6 +139,7 @@ impl<'a> Planner<'a> {
             && it.outcome.is_none()
             && !it.rolling_back
             && it.known_state() != ReleaseState::Failed
+            && it.known_reason().is_none_or(|it| it.code != ReasonCode::RevisionRejected)
             && !is_changed
             && !would_pass
     }

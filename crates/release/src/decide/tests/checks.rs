@@ -13,13 +13,14 @@ use crate::model::CheckVerdict::{self, Passed, Skipped, Watching};
 use crate::model::ReleaseState::{Blocked, Done, Failed, Held, Paused, Running, Waiting};
 use crate::model::ReleaseVerb::{Cancel, Pause, Promote, Resume, Retry, Rollback};
 use crate::model::{
-    CheckView, Moment, ReasonCode as Code, ReleasePolicy, StateReason, Through, VerbRequest,
+    CheckRow, CheckView, Moment, ReasonCode as Code, ReleasePolicy, StateReason, Through,
+    VerbRequest,
 };
 use crate::record::{AttemptResult, ClusterReport, ForeignChange, Freeze, ReleaseRecord, Sighting};
 use crate::settings::ReleaseTimings;
 use crate::{Claim, ErrorCode, ReleaseSettings};
 
-fn with_policy(mut release: ReleaseRecord, on_failure: OnFailure) -> ReleaseRecord {
+pub(super) fn with_policy(mut release: ReleaseRecord, on_failure: OnFailure) -> ReleaseRecord {
     let policy = ReleasePolicy { promote: Promotion::Automatic, on_failure, checks: Vec::new() };
     release.details.policy = Some(policy);
     for target in &mut release.targets {
@@ -48,7 +49,11 @@ impl ReleaseRecord {
     }
 
     /// The operator of the cluster at `index` has this verdict on the target's phase.
-    fn judged(&mut self, index: usize, verdict: CheckVerdict) {
+    pub(super) fn judged(&mut self, index: usize, verdict: CheckVerdict) {
+        self.judged_by(index, verdict, Vec::new());
+    }
+
+    pub(super) fn judged_by(&mut self, index: usize, verdict: CheckVerdict, checks: Vec<CheckRow>) {
         self.tick(|release| {
             let (target, now) = (&mut release.targets[index], Moment::default());
             let phase = target.percent();
@@ -60,7 +65,7 @@ impl ReleaseRecord {
                 since: now,
                 at: None,
                 earliest_pass: Some(now),
-                checks: Vec::new(),
+                checks,
             });
             (target.observed.seen, target.observed.updated) = (true, 4);
             if verdict == CheckVerdict::Failed {
@@ -350,4 +355,33 @@ fn only_the_first_write_of_a_release_replaces_its_check() {
     assert_eq!(checks::next_write(&launched(&["a"], "").targets[0]), CheckWrite::Nothing);
     release.press(Rollback, None).unwrap();
     assert_eq!(checks::next_write(&release.targets[0]), CheckWrite::Nothing);
+}
+
+#[test]
+fn a_rollback_names_the_check_only_where_the_operator_will_not_run_it() {
+    use api::checks::CHECK_ANNOTATION;
+    let template = |image| json!({"spec": {"containers": [{"image": image}]}});
+    let failed = waiting_rollout("Failed", Some("CheckFailed"));
+    for (finished, image, checked, is_named) in [
+        ("old", "v1", "new", true),
+        ("old", "v0", "new", false),
+        ("other", "v1", "new", false),
+        ("old", "v1", "the way back", false),
+    ] {
+        let mut release = deployment();
+        observe_rollout(&mut release, failed.clone());
+        release.press(Rollback, None).unwrap();
+        let change = json!({"metadata": {"annotations": {CHECK_ANNOTATION: "web-dev"}},
+            "status": {"history": {"finished": [finished]}, "check": {"revision": checked}}});
+        let live = LiveRollout::read(&patched(failed.clone(), &change));
+        let (live, target) = (AnyRollout::BySteps(&live), &release.targets[0]);
+        let deployment = Some(json!({"spec": {"template": template(image)}}));
+        let mut objects =
+            Objects { budget: Value::Null, rollout: json!({}), deployment, check: None };
+        let exempt = checks::way_back::exempt_revision(target, live).map(|_| template("v1"));
+        checks::way_back::stamp(&mut objects, target, live, exempt.as_ref());
+        let has = |key: &str| objects.rollout["metadata"]["annotations"][key].is_string();
+        assert_eq!(has(CHECK_ANNOTATION), is_named, "{finished} {image} {checked}");
+        assert_eq!(has(api::gate::SKIP_ANNOTATION), checked != "new");
+    }
 }

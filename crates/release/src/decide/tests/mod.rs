@@ -11,6 +11,7 @@ mod nodes;
 mod observe;
 mod operator;
 mod ownership;
+mod passes;
 mod plan;
 mod present;
 mod sequences;

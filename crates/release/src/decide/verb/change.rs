@@ -17,6 +17,11 @@ pub(super) fn change(
         ReleaseVerb::Pause | ReleaseVerb::Resume => {
             (target.paused, target.setup.freeze.paused) = (verb == ReleaseVerb::Pause, false);
             target.setup.checks.paused = false;
+            if !target.paused
+                && target.known_reason().is_some_and(|it| it.code == ReasonCode::NotPassed)
+            {
+                target.setup.checks.follows_to = Some(ask.phase);
+            }
             if target.observed.report == ClusterReport::Paused {
                 target.observed.report = ClusterReport::Moving;
             }

@@ -119,7 +119,9 @@ fn can_retry(release: &ReleaseRecord, target: &TargetRecord) -> bool {
     match target.known_reason().map(|reason| reason.code) {
         _ if target.attempts.is_empty() => false,
         _ if target.observed.foreign.is_some() => true,
-        Some(ReasonCode::UnknownRelease | ReasonCode::CheckFailed) => true,
+        Some(
+            ReasonCode::UnknownRelease | ReasonCode::CheckFailed | ReasonCode::RevisionRejected,
+        ) => true,
         Some(LeakFound | HoldLost | ChangedSincePlan | WorkloadDeleted | InvalidManifest) => true,
         // A Rollout never gives up on its Pods.
         _ => {

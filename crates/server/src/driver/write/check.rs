@@ -2,8 +2,8 @@
 
 use api::checks::CHECK_ANNOTATION;
 use bedrock::{Objects, SERVICE_LABEL};
-use release::decide::checks::{CheckWrite, next_write, objection};
-use release::live::{LiveMetadata, ObjectKind};
+use release::decide::checks::{CheckWrite, next_write, objection, pruned, way_back};
+use release::live::{AnyRollout, LiveMetadata, ObjectKind};
 use serde_json::{Value, json};
 use verbs::VerbError;
 
@@ -35,7 +35,35 @@ impl Job<'_> {
             return Err(WriteFailure::ChecksUnavailable(words));
         }
         if replaces || live.is_none() {
+            let stored = self.cluster.try_put(KIND, live.as_ref(), check).await?;
+            if let Some(words) = pruned(check, &stored, cluster) {
+                return Err(WriteFailure::ChecksUnavailable(words));
+            }
             self.cluster.put(KIND, live.as_ref(), check).await?;
+        }
+        Ok(())
+    }
+
+    /// Sees to it that the operator does not check a rollback. `raw` and `live` are the same rollout.
+    pub(super) async fn exempt_rollback(
+        &self,
+        desired: &mut Objects,
+        raw: &Value,
+        live: AnyRollout<'_>,
+    ) -> Result<(), WriteFailure> {
+        let Self { service, release, target, .. } = self;
+        let template = match way_back::exempt_revision(target, live) {
+            Some(revision) => service.fleet().template_of(release, target, revision).await,
+            None => None,
+        };
+        let keeps_name = way_back::stamp(desired, target, live, template.as_ref());
+        // A Deployment's template is written before its Rollout, and would be checked meanwhile. But
+        // the name may not go first while it holds the version that is taken back.
+        let loses_name = !keeps_name && live.common().metadata.names_own_check();
+        if loses_name && desired.deployment.is_some() && live.is_idle() {
+            self.cluster
+                .annotate(ObjectKind::Rollout, raw, &json!({CHECK_ANNOTATION: null}))
+                .await?;
         }
         Ok(())
     }

@@ -59,6 +59,16 @@ impl<'a> TargetCluster<'a> {
         self.put_through(&self.session, kind, live, desired).await
     }
 
+    /// What [`Self::put`] would store.
+    pub(super) async fn try_put(
+        &self,
+        kind: ObjectKind,
+        live: Option<&Value>,
+        desired: &Value,
+    ) -> Result<Value, WriteFailure> {
+        self.put_through(&self.session.dry_run(), kind, live, desired).await
+    }
+
     /// Like [`Self::put`], with the hash of the Pod template in the workload's spec at `pointer`.
     pub(super) async fn put_template(
         &self,
@@ -80,7 +90,7 @@ impl<'a> TargetCluster<'a> {
         desired: &Value,
         pointer: &str,
     ) -> Result<String, WriteFailure> {
-        let stored = self.put_through(&self.session.dry_run(), kind, live, desired).await?;
+        let stored = self.try_put(kind, live, desired).await?;
         Ok(template_hash(stored.pointer(pointer).map_or(&Value::Null, |spec| &spec["template"])))
     }
 

@@ -13,8 +13,8 @@ mod statefulset_rollout;
 use std::sync::Arc;
 
 use bedrock::{Objects, ServiceKind, Stamp};
-use release::decide::checks;
 use release::decide::write::{self, NextWrite};
+use release::decide::{checks, rejected};
 use release::live::{
     AnyRollout, CANCELLED_ANNOTATION, FENCE_ANNOTATION, LiveMetadata, LiveObject, LiveWorkload,
     ObjectKind, PodSet, WorkloadObjects,
@@ -40,7 +40,7 @@ trait Writer {
     fn any(rollout: &Self::Rollout) -> AnyRollout<'_>;
 
     /// The object that a launch writes the Pod template to.
-    fn template_holder(found: Found) -> (ObjectKind, Option<Value>);
+    fn template_holder(found: &Found) -> (ObjectKind, Option<&Value>);
 
     /// Writes the rollout and its workload. With `has_spec`, they have this attempt's spec already.
     async fn write(
@@ -100,7 +100,7 @@ impl Job<'_> {
                 return Err(WriteFailure::NotYet);
             }
             NextWrite::Fence(mark) => {
-                self.fence(W::template_holder(found), &mark).await?;
+                self.fence(W::template_holder(&found), &mark).await?;
                 return Err(WriteFailure::NotYet);
             }
             NextWrite::Refuse(code, found) => return Err(WriteFailure::Foreign(code, found)),
@@ -111,8 +111,18 @@ impl Job<'_> {
         let mut desired = self.desired(attempt).await?;
         let rollout = found.rollout.as_ref().map(W::Rollout::read);
         checks::stamp(&mut desired, target, rollout.as_ref().map(W::any));
+        if let Some((raw, read)) = found.rollout.as_ref().zip(rollout.as_ref())
+            && target.rolling_back
+        {
+            self.exempt_rollback(&mut desired, raw, W::any(read)).await?;
+        }
         self.write_check(&desired).await?;
         let holder = desired.deployment.as_mut().unwrap_or(&mut desired.rollout);
+        if let Some((live, rollout)) = W::template_holder(&found).1.zip(found.rollout.as_ref())
+            && !has_spec
+        {
+            rejected::lift(holder, target, live, rollout);
+        }
         if let Some(spec) = holder.pointer_mut(W::WORKLOAD_SPEC) {
             // Without a number, an autoscaler owns it.
             let is_fixed = !spec["replicas"].is_null() || target.setup.scales_back;
@@ -145,7 +155,7 @@ impl Job<'_> {
     /// Also raises the resourceVersion, so that a write fails if it is still under way.
     async fn fence(
         &self,
-        (kind, object): (ObjectKind, Option<Value>),
+        (kind, object): (ObjectKind, Option<&Value>),
         mark: &str,
     ) -> Result<(), WriteFailure> {
         let Some(object) = object else { return Ok(()) };
@@ -154,7 +164,7 @@ impl Job<'_> {
         if target.outcome.is_some() {
             annotations[CANCELLED_ANNOTATION] = json!(release.id);
         }
-        self.cluster.annotate(kind, &object, &annotations).await
+        self.cluster.annotate(kind, object, &annotations).await
     }
 
     /// The stored objects, with the attempt written into them.

@@ -25,8 +25,8 @@ impl Writer for RolloutWriter {
         AnyRollout::BySteps(rollout)
     }
 
-    fn template_holder(found: Found) -> (ObjectKind, Option<Value>) {
-        (ObjectKind::Deployment, found.workload)
+    fn template_holder(found: &Found) -> (ObjectKind, Option<&Value>) {
+        (ObjectKind::Deployment, found.workload.as_ref())
     }
 
     async fn write(

@@ -19,8 +19,8 @@ impl Writer for StatefulsetRolloutWriter {
         AnyRollout::ByPercent(rollout)
     }
 
-    fn template_holder(found: Found) -> (ObjectKind, Option<Value>) {
-        (ObjectKind::StatefulsetRollout, found.rollout)
+    fn template_holder(found: &Found) -> (ObjectKind, Option<&Value>) {
+        (ObjectKind::StatefulsetRollout, found.rollout.as_ref())
     }
 
     async fn write(
