@@ -189,7 +189,8 @@ pub(crate) fn plan(paint: Paint, plan: &LaunchPlan) -> String {
     });
     let kept = plan.kept.iter().map(|it| format!("! {it}, and is no longer in the file."));
     format!(
-        "{head}{table}\n{changes}{}",
+        "{head}{table}\n{}{changes}{}",
+        paragraph(plan.check_notes.iter().cloned()),
         paragraph(warnings.chain(obstacles).chain(others).chain(kept))
     )
 }

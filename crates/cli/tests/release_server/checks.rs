@@ -22,20 +22,44 @@ services:
           check: {duration_seconds: 10, warm_up_seconds: 0, checks: [{name: smoke, url: 'URL'}]}
 ";
 
-#[tokio::test]
-async fn a_failed_check_ends_a_wait_and_is_skipped_phase_by_phase() {
+/// The file, with a smoke test that always fails.
+async fn failing_file() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}/", listener.local_addr().unwrap());
     let smoke = Router::new().fallback(async || StatusCode::SERVICE_UNAVAILABLE);
     tokio::spawn(axum::serve(listener, smoke).into_future());
+    FILE.replace("URL", &url)
+}
+
+fn launch(version: &str) -> String {
+    format!(
+        "launch -f bedrock.yaml --stage dev --version {version} --image shop:{version} --yes --wait"
+    )
+}
+
+#[tokio::test]
+async fn an_automatic_release_says_why_it_has_stopped_or_come_back() {
+    let automatic = "promote: Automatic\n          on_failure: RollBack\n          phases:";
+    let file = failing_file().await.replace("phases:", automatic);
     let mut stack = Stack::new();
-    stack.write("bedrock.yaml", &FILE.replace("URL", &url));
+    stack.write("bedrock.yaml", &file.replace("url:", "steps: [100], url:"));
     let _running = stack.start("").await;
-    let launch = |version| {
-        format!(
-            "launch -f bedrock.yaml --stage dev --version {version} --image shop:{version} --yes --wait"
-        )
-    };
+    stack.check(&launch("v1"), 0, "v1: succeeded").await;
+
+    let stopped = "error: v2 has stopped at 50%. It is not promoted automatically.";
+    let text = stack.check(&launch("v2"), 3, stopped).await;
+    assert!(text.contains("At 50%, smoke cannot run") && text.contains("wait for you"), "{text}");
+    stack.check(&launch("v2"), 3, stopped).await;
+    stack.check("releases show shop/dev --wait --min-clusters 1", 3, stopped).await;
+    let back = "error: v2 was rolled back: check smoke failed in playground. smoke reported";
+    stack.check("releases promote shop/dev --from-phase 50 --wait", 1, back).await;
+}
+
+#[tokio::test]
+async fn a_failed_check_ends_a_wait_and_is_skipped_phase_by_phase() {
+    let mut stack = Stack::new();
+    stack.write("bedrock.yaml", &failing_file().await);
+    let _running = stack.start("").await;
     stack.check(&launch("v1"), 0, "v1: succeeded").await;
 
     stack.check(&launch("v2"), 1, "smoke at 50%: Failed. smoke reported a breach").await;

@@ -2,7 +2,8 @@
 
 use release::ErrorCode;
 use release::model::{
-    ClusterResult, ReleaseOutcome, ReleaseState, ReleaseVerb, ReleaseView, TargetView, passes,
+    ClusterResult, ReleaseOutcome, ReleasePolicy, ReleaseState, ReleaseVerb, ReleaseView,
+    TargetView, passes,
 };
 
 /// What a command asked of a release. By default, that every cluster reaches the phase.
@@ -21,6 +22,8 @@ pub(super) enum Verdict {
     UnderWay,
     /// Some cluster lags, and nothing moves there.
     Stalled,
+    /// Only a person can make it go on, although nobody has asked it to stop here.
+    StoppedShort,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -64,6 +67,29 @@ impl Goal {
 
     /// `enough` is the number of clusters that must get there, if not all.
     pub(super) fn judge(&self, release: &ReleaseView, enough: Option<usize>) -> Verdict {
+        use ReleaseState::{Failed, Paused, Running, Waiting};
+        let verdict = self.judge_clusters(release, enough);
+        if !self.goes_on() {
+            return verdict;
+        }
+        let any = |has: fn(&TargetView) -> bool| release.targets.iter().any(has);
+        let is_automatic = release.policy.as_ref().is_some_and(ReleasePolicy::promotes);
+        // No wait would help: after a freeze, nothing starts by itself.
+        let is_frozen =
+            any(|it| it.reason.code.is_freeze()) && !matches!(release.state, Running | Failed);
+        let needs_person =
+            release.why_manual.is_some() && matches!(release.state, Waiting | Paused);
+        match verdict {
+            Verdict::Reached if !is_automatic => verdict,
+            Verdict::Failed if any(|it| it.rolling_back) && !is_frozen => verdict,
+            _ if is_frozen || needs_person => Verdict::StoppedShort,
+            // A phase is not its goal. Its promotion is due, or waits for a cluster that lags.
+            Verdict::Reached if any(|it| it.state == Waiting) => Verdict::Stalled,
+            _ => verdict,
+        }
+    }
+
+    fn judge_clusters(&self, release: &ReleaseView, enough: Option<usize>) -> Verdict {
         let count = |wanted| self.arrivals(release).filter(|(_, it)| *it == wanted).count();
         let any = |state| {
             self.arrivals(release).any(|(target, it)| it != Arrival::There && target.state == state)
@@ -189,6 +215,33 @@ mod tests {
             let judge = |enough| Goal::default().judge(&release(state, targets), enough);
             assert_eq!((judge(None), judge(Some(1))), (of_all, of_one), "{targets}");
             assert_eq!(judge(Some(9)), of_all, "{targets}");
+        }
+    }
+
+    #[test]
+    fn an_automatic_release_is_only_there_at_its_end() {
+        for (state, targets, is_manual, of_all, of_one) in [
+            ("done", "succeeded succeeded", false, Reached, Reached),
+            ("silent", "succeeded silent", false, Stalled, Reached),
+            ("waiting", "waiting waiting", false, Stalled, Stalled),
+            ("waiting", "waiting silent", false, Stalled, Stalled),
+            ("paused", "paused paused", false, UnderWay, UnderWay),
+            ("running", "waiting running", true, UnderWay, UnderWay),
+            ("waiting", "waiting waiting", true, StoppedShort, StoppedShort),
+            ("waiting", "waiting cancelled", true, StoppedShort, StoppedShort),
+            ("paused", "cancelled paused", true, StoppedShort, StoppedShort),
+            ("paused", "succeeded paused", true, StoppedShort, StoppedShort),
+            ("waiting", "waiting rolledBack<", true, Failed, StoppedShort),
+            ("failed", "waiting failed", true, Failed, Failed),
+        ] {
+            let policy = json!({"promote": "Automatic", "onFailure": "Hold"});
+            let release = ReleaseView {
+                policy: serde_json::from_value(policy).unwrap(),
+                why_manual: is_manual.then(String::new),
+                ..release(state, targets)
+            };
+            let judge = |enough| Goal::default().judge(&release, enough);
+            assert_eq!((judge(None), judge(Some(1))), (of_all, of_one), "{targets}");
         }
     }
 

@@ -73,12 +73,9 @@ impl WaitFlags {
                 "error: timed out after {:?}; the release {outlook}",
                 self.timeout
             ));
-        } else if waits && let Some(clusters) = show::lagging(&goal.lagging(&release)) {
+        } else if waits && let Some(words) = shortfall(&release, goal, exit) {
             let level = if exit == Exit::Done { "warning" } else { "error" };
-            print_error(&format!(
-                "{level}: not every cluster has {}: {clusters}",
-                goal.words(&release)
-            ));
+            print_error(&format!("{level}: {}", printable(&words)));
         }
         if goal.goes_on()
             && let Some(words) = freezes::standstill(&release, server)
@@ -107,18 +104,10 @@ impl WaitFlags {
                 out.line(&line)?;
                 printed = line;
             }
-            let verdict = goal.judge(release, self.min_clusters.map(NonZeroUsize::get));
-            // No wait would help: after a freeze, nothing starts by itself.
-            if goal.goes_on()
-                && verdict != Verdict::Reached
-                && !matches!(release.state, ReleaseState::Running | ReleaseState::Failed)
-                && release.targets.iter().any(|it| it.reason.code.is_freeze())
-            {
-                return Ok(Exit::Blocked);
-            }
-            give_up = match verdict {
+            give_up = match goal.judge(release, self.min_clusters.map(NonZeroUsize::get)) {
                 Verdict::Reached => return Ok(Exit::Done),
                 Verdict::Failed => return Ok(Exit::Failed),
+                Verdict::StoppedShort => return Ok(Exit::Blocked),
                 Verdict::UnderWay => None,
                 Verdict::Stalled => give_up.or(Instant::now().checked_add(self.blocked_after)),
             };
@@ -136,5 +125,22 @@ impl WaitFlags {
                 }
             }
         }
+    }
+}
+
+/// Why a wait has ended before its goal, or without some clusters.
+fn shortfall(release: &ReleaseView, goal: &Goal, exit: Exit) -> Option<String> {
+    let ReleaseView { version, phase, rolled_back_for, why_manual, .. } = release;
+    let lagging = show::lagging(&goal.lagging(release))
+        .map(|clusters| format!("not every cluster has {}: {clusters}", goal.words(release)));
+    let stopped = |why: &str| Some(format!("{version} has stopped at {phase}%. {why}"));
+    match (exit, rolled_back_for, why_manual) {
+        _ if !goal.goes_on() => lagging,
+        (Exit::Failed, Some(cause), _) if release.state != ReleaseState::Failed => {
+            Some(format!("{version} was rolled back: {cause}"))
+        }
+        (Exit::Blocked, _, Some(why)) => stopped(why),
+        (Exit::Blocked, ..) => lagging.or_else(|| stopped("The server has not promoted it.")),
+        _ => lagging,
     }
 }
