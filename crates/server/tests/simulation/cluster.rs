@@ -6,6 +6,7 @@ use axum::extract::{Request, State};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::Response;
 use bedrock::{IDENTITY_ANNOTATION, ServiceKind};
+use fakeservices::{FakePrometheus, Services};
 use kube::Client;
 use serde_json::{Value, json};
 use simcluster::fault::{FaultPlan, Faults, Rates};
@@ -17,7 +18,7 @@ use tokio::sync::watch::Sender;
 
 use crate::ledger::{Ledger, Template};
 use crate::link::{Link, LinkState, Sent};
-use crate::script::{ClusterName, Script};
+use crate::script::ClusterName;
 
 /// The name of the service's objects.
 const NAME: &str = "web-prod";
@@ -26,6 +27,7 @@ pub(crate) struct Cluster {
     pub name: ClusterName,
     pub harness: Harness,
     pub workload: Workload,
+    pub prometheus: FakePrometheus,
     /// Faults in the server's requests.
     pub faults: Faults,
     link: Sender<LinkState>,
@@ -33,16 +35,26 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
-    pub(crate) async fn start(name: ClusterName, seed: u64, script: &Script) -> Self {
+    pub(crate) async fn start(
+        name: ClusterName,
+        seed: u64,
+        kind: ServiceKind,
+        fault_rate: f64,
+    ) -> Self {
         let harness = Harness::start(seed).await;
         let settings = controller::ControllerSettings { seed, ..Default::default() };
-        let operator = harness.operator(harness.router(), "operator", settings);
+        let services = Services::default();
+        let checks = simulation::services::integrations(&services).checks;
+        let integrations = controller::Integrations { checks, ..Default::default() };
+        let operator =
+            harness.operator_integrated(harness.router(), "operator", settings, integrations);
         harness.admit_by(operator.admission.clone()).await;
         Self {
             name,
-            workload: Workload { store: Arc::clone(harness.cluster.server()), kind: script.kind },
+            workload: Workload { store: Arc::clone(harness.cluster.server()), kind },
             harness,
-            faults: Faults::new(FaultPlan::new(seed, Rates::all(script.fault_rate))),
+            prometheus: services.prometheus.clone(),
+            faults: Faults::new(FaultPlan::new(seed, Rates::all(fault_rate))),
             link: Sender::new(LinkState::Up),
             ledger: Arc::new(Mutex::new(Ledger::new())),
         }
@@ -72,17 +84,30 @@ impl Cluster {
 
     pub(crate) async fn set_image(&self, tag: &str) {
         let containers = json!([{"name": "app", "image": image(tag)}]);
-        if self.patch(json!({"template": {"spec": {"containers": containers}}})).await {
+        if self.patch("kubectl", json!({"template": {"spec": {"containers": containers}}})).await {
             self.ledger().edited(self.workload.template());
         }
     }
 
     pub(crate) async fn scale(&self, replicas: u32) {
-        self.patch(json!({"replicas": replicas})).await;
+        self.patch("kubectl", json!({"replicas": replicas})).await;
+    }
+
+    /// Applies a Pod template as the GitOps tool with this field manager.
+    pub(crate) async fn sync(&self, manager: &str, template: &Value) {
+        self.patch(manager, json!({"template": template})).await;
+    }
+
+    /// Runs `sluice abort`.
+    pub(crate) async fn abort(&self) {
+        let (client, clock) = (self.harness.client(), self.harness.clock.clone());
+        let session = verbs::Session::new(client, NAMESPACE, self.name, clock);
+        let name = verbs::name::RolloutName { kind: None, name: NAME.to_owned() };
+        verbs::change::apply(&session, &name, verbs::change::RolloutVerb::Abort).await.unwrap();
     }
 
     /// Changes the workload's spec. Returns whether there is a workload.
-    async fn patch(&self, spec: Value) -> bool {
+    async fn patch(&self, manager: &str, spec: Value) -> bool {
         if self.workload.template().tag.is_none() {
             return false;
         }
@@ -94,7 +119,9 @@ impl Cluster {
                 json!({"statefulset": {"spec": spec}}),
             ),
         };
-        let path = format!("/apis/{group}/v1/namespaces/{NAMESPACE}/{plural}/{NAME}");
+        let path = format!(
+            "/apis/{group}/v1/namespaces/{NAMESPACE}/{plural}/{NAME}?fieldManager={manager}"
+        );
         send(&self.harness.client(), "PATCH", &path, &json!({"spec": spec})).await.unwrap();
         true
     }
@@ -124,15 +151,26 @@ pub(crate) struct Workload {
 
 impl Workload {
     pub(crate) fn template(&self) -> Template {
-        let (collection, spec) = match self.kind {
-            ServiceKind::Deployment => (DEPLOYMENTS, "/spec/template/spec"),
-            ServiceKind::StatefulSet => {
-                (STATEFULSET_ROLLOUTS, "/spec/statefulset/spec/template/spec")
-            }
-        };
-        let Some(object) = self.find(&collection) else { return Template::default() };
+        let Some((object, path)) = self.holder() else { return Template::default() };
         let mark = simcluster::object::annotation(&object, IDENTITY_ANNOTATION);
-        Template { tag: object.pointer(spec).map(tag), mark: mark.map(str::to_owned) }
+        Template {
+            tag: object.pointer(path).map(|it| tag(&it["spec"])),
+            mark: mark.map(str::to_owned),
+        }
+    }
+
+    pub(crate) fn whole_template(&self) -> Value {
+        let (object, path) = self.holder().unwrap();
+        json!(object.pointer(path))
+    }
+
+    /// The object that has the Pod template, and the path to that.
+    fn holder(&self) -> Option<(simcluster::object::Object, &'static str)> {
+        let (collection, path) = match self.kind {
+            ServiceKind::Deployment => (DEPLOYMENTS, "/spec/template"),
+            ServiceKind::StatefulSet => (STATEFULSET_ROLLOUTS, "/spec/statefulset/spec/template"),
+        };
+        Some((self.find(&collection)?, path))
     }
 
     pub(crate) fn is_paused(&self) -> bool {
@@ -144,9 +182,16 @@ impl Workload {
 
     /// The tag of each Pod that is not terminating.
     pub(crate) fn pods(&self) -> Vec<String> {
+        self.named_pods().into_iter().map(|(_, tag)| tag).collect()
+    }
+
+    /// The same, after each one's name.
+    pub(crate) fn named_pods(&self) -> Vec<(String, String)> {
         let store = self.store.view();
         let pods = store.list_after(&PODS, Some(NAMESPACE), None);
-        pods.filter(|pod| is_live(pod)).map(|pod| tag(&pod["spec"])).collect()
+        pods.filter(|pod| is_live(pod))
+            .map(|pod| (pod["metadata"]["name"].as_str().unwrap().to_owned(), tag(&pod["spec"])))
+            .collect()
     }
 
     fn find(&self, collection: &Collection) -> Option<simcluster::object::Object> {

@@ -57,7 +57,7 @@ impl<'a> Run<'a> {
         let Script { seed, kind, staggered, fault_rate, .. } = script;
         let mut clusters = Vec::new();
         for (name, seed) in script.clusters.iter().zip(seed * 10..) {
-            clusters.push(Cluster::start(name, seed, script).await);
+            clusters.push(Cluster::start(name, seed, *kind, *fault_rate).await);
         }
         let directory = TempDir::new().unwrap();
         let database = directory.path().join("sluice.db");
@@ -340,11 +340,11 @@ impl<'a> Run<'a> {
     }
 }
 
-fn caller() -> Caller {
+pub(crate) fn caller() -> Caller {
     Caller::unrestricted("oncall", Through::Api)
 }
 
-fn call() -> Call {
+pub(crate) fn call() -> Call {
     Call::new(caller(), "simulation")
 }
 
