@@ -1,4 +1,8 @@
-//! Checks against a real Prometheus, which scrapes an endpoint for each Pod.
+//! Checks against a real Prometheus: here a StatefulsetRollout through an outage, and Rollouts in [`stories`].
+
+mod exporter;
+mod stories;
+mod world;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -29,6 +33,13 @@ struct Cluster {
 }
 
 impl Cluster {
+    async fn start(stack: &mut Stack) -> Self {
+        stack.start_cluster().await;
+        let kubeconfig =
+            kube::config::Kubeconfig::read_from(stack.path("sluice.kubeconfig")).unwrap();
+        Self { client: kubeconfig.try_into().unwrap(), scrapes: Arc::default() }
+    }
+
     async fn send(&self, method: &str, path: &str, body: &Value) -> kube::Result<Value> {
         let content =
             if method == "PATCH" { "application/merge-patch+json" } else { "application/json" };
@@ -103,6 +114,10 @@ async fn serve_pods(stack: &Stack, cluster: &Cluster) {
     stack.write("prometheus.yaml", &json!({"scrape_configs": [job]}).to_string());
 }
 
+async fn free_address() -> String {
+    TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap().to_string()
+}
+
 fn prometheus(stack: &Stack, address: &str) -> Running {
     let mut command = stack.program("prometheus");
     command.args([
@@ -148,14 +163,21 @@ fn time(value: &Value) -> Option<Timestamp> {
 }
 
 #[tokio::test]
+async fn lint_reads_the_steps_of_a_statefulset_rollout_as_percents() {
+    let (stack, mut check) = (Stack::new(), check());
+    check["spec"]["checks"][0]["steps"] = json!([25, 101]);
+    stack.write("web.yaml", &[rollout(), check].map(|it| api::to_yaml(&it)).join("---\n"));
+    stack.check("lint -f web.yaml", 0, "has 101, which is no percent").await;
+    stack.check("lint -f web.yaml", 0, "has none for percent 100 of").await;
+}
+
+#[tokio::test]
 #[ignore = "needs prometheus"]
 async fn a_good_version_passes_an_outage_holds_it_and_one_with_errors_is_rolled_back() {
     let mut stack = Stack::new();
-    stack.start_cluster().await;
-    let kubeconfig = kube::config::Kubeconfig::read_from(stack.path("sluice.kubeconfig")).unwrap();
-    let cluster = Cluster { client: kubeconfig.try_into().unwrap(), scrapes: Arc::default() };
+    let cluster = Cluster::start(&mut stack).await;
     serve_pods(&stack, &cluster).await;
-    let address = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap().to_string();
+    let address = free_address().await;
     let first = prometheus(&stack, &address);
     let _operator = Running::start(stack.sluice(&format!(
         "operator --leader-elect=false --metrics-bind-address 0 --health-probe-bind-address 0 \
@@ -168,6 +190,8 @@ async fn a_good_version_passes_an_outage_holds_it_and_one_with_errors_is_rolled_
     }
     cluster.until_done().await;
 
+    stack.write("all.yaml", &rollout().to_string().replace("app:v1", "app:v2"));
+    stack.check("plan -f all.yaml", 0, "errors can only be compared with the time before").await;
     cluster.roll("app:v2", 25).await;
     let errors = cluster.until_done().await["check"]["checks"][0].take();
     assert_eq!((&errors["verdict"], errors["updated"].as_f64()), (&json!("Passed"), Some(0.0)));
@@ -186,6 +210,7 @@ async fn a_good_version_passes_an_outage_holds_it_and_one_with_errors_is_rolled_
     assert_eq!(status["check"]["checks"][0]["reason"], "Unreachable", "{status:#}");
     let _second = prometheus(&stack, &address);
     assert_eq!(cluster.until_done().await["check"]["verdict"], "Passed");
+    stack.check("plan -f all.yaml", 0, "step 100% is not checked: errors cannot run").await;
     cluster.roll("app:v2", 100).await;
     cluster.until_done().await;
 
