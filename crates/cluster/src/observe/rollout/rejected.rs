@@ -69,9 +69,10 @@ pub fn repeat_context(
 }
 
 /// Whether a hold also covers Pods that are lost or added. Without replicas every controller forgets which
-/// revision ran, and without a history it deletes that revision too.
+/// revision ran, and without a history it deletes that revision too. A restored CloneSet adopts no Pod, and
+/// creates them all from its template.
 fn has_lasting_hold(kind: Kind, object: &Value) -> bool {
-    !kind.is_on_nodes()
+    matches!(kind, Kind::Deployment | Kind::StatefulSet | Kind::AdvancedStatefulSet)
         && kind.update_type(object) == UpdateMode::Rolling
         && kind.replicas(object, object) > 0
         && object["spec"]["revisionHistoryLimit"] != 0

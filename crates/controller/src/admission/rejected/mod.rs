@@ -83,6 +83,9 @@ fn amend(workload: &WorkloadKey, request: &Value, around: &Around) -> Amended {
             (None, unheld(kind, old, sent))
         }
         (_, None) => return Amended { old: Some(old.clone()), new: sent.clone(), warning: None },
+        (Verdict::Remember, _) if was_forgotten(sent) => {
+            (Some(old), with_marks_of(kind, old, sent))
+        }
         (Verdict::Remember, _) => (Some(old), sent.clone()),
         (Verdict::KeepStable, _) => (Some(old), keep_stable(kind, old, sent)),
         (Verdict::Store, Some(rollout)) => (None, store(kind, old, sent, rollout, around)),
@@ -190,6 +193,17 @@ fn keep_stable(kind: Kind, old: &Value, sent: &Value) -> Value {
         unmark(&mut new, map, ROLLOUT_ID);
         put_back(old, &mut new, map, &[ROLLOUT_ID]);
     }
+    with_marks_of(kind, old, &new)
+}
+
+/// Whether this is our own answer to what looked like a new template, before a later webhook completed it.
+fn was_forgotten(sent: &Value) -> bool {
+    annotation(sent, ANNOTATION).is_none() && annotation(sent, IN_PROGRESSING).is_some()
+}
+
+/// `sent` with the marks of `old`, and no hold of its own.
+fn with_marks_of(kind: Kind, old: &Value, sent: &Value) -> Value {
+    let mut new = kind.without_stale_marks(old, sent);
     let marks = [IN_PROGRESSING, CONTROL_INFO, ABORTED, SKIP_STEPS, RESTORED_FIELDS];
     put_back(old, &mut new, "annotations", &marks);
     put_back(old, &mut new, "annotations", &kind.extra_annotations());

@@ -1,11 +1,12 @@
+use cluster::workload::HoldChoice;
 use cluster::{Key, rollback};
+use engine::front::Style;
 use jiff::Timestamp;
 
 use super::*;
 
 const FLUX: &str = "kustomize-controller";
-const KINDS: [Kind; 4] =
-    [Kind::Deployment, Kind::StatefulSet, Kind::CloneSet, Kind::AdvancedStatefulSet];
+const KINDS: [Kind; 3] = [Kind::Deployment, Kind::StatefulSet, Kind::AdvancedStatefulSet];
 const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 
 /// Only the stable `v1` has a variable.
@@ -182,14 +183,39 @@ fn a_new_template_a_retry_or_a_persons_id_is_reviewed_as_a_first_change() {
 
 #[test]
 fn a_strategy_that_comes_with_the_fix_is_kept() {
-    let old = stored(Kind::CloneSet);
+    let old = stored(Kind::StatefulSet);
     let mut fix = at(&old, "v3");
-    fix["spec"]["updateStrategy"]["maxUnavailable"] = json!(3);
-    let new = write(Kind::CloneSet, FLUX, &old, &fix, &around(false)).new;
+    fix["spec"]["updateStrategy"]["rollingUpdate"]["maxUnavailable"] = json!(3);
+    let new = write(Kind::StatefulSet, FLUX, &old, &fix, &around(false)).new;
     assert_eq!(
-        new["spec"]["updateStrategy"],
-        json!({"type": "ReCreate", "partition": 0, "maxUnavailable": 3})
+        new["spec"]["updateStrategy"]["rollingUpdate"],
+        json!({"partition": 0, "maxUnavailable": 3})
     );
+}
+
+#[test]
+fn a_repeat_that_a_later_webhook_completes_is_held_at_the_second_review() {
+    for (kind, style) in [
+        (Kind::Deployment, Style::Partition),
+        (Kind::Deployment, Style::Canary),
+        (Kind::Deployment, Style::BlueGreen),
+        (Kind::CloneSet, Style::BlueGreen),
+        (Kind::StatefulSet, Style::Partition),
+        (Kind::DaemonSet, Style::Partition),
+    ] {
+        let (choice, stable_revision) = (HoldChoice { style, min_ready_gate: true }, Some("h1"));
+        let by = HoldRequest { choice, stable_revision, ..HoldRequest::before("web") };
+        for around in [around(false), around(KINDS.contains(&kind))] {
+            let expect = write(kind, FLUX, &rolled_back(kind), &manifest(kind, "v2"), &around).new;
+            for old in [rolled_back(kind), expect.clone()] {
+                let mut first = write(kind, FLUX, &old, &manifest(kind, "bare"), &around).new;
+                let hold = kind.hold(&first, &by);
+                json_patch::merge(&mut first, &hold);
+                let second = write(kind, FLUX, &old, &at(&first, "v2"), &around).new;
+                assert_eq!(second, expect, "{kind:?} {style:?}");
+            }
+        }
+    }
 }
 
 #[tokio::test(start_paused = true)]
