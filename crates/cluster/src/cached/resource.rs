@@ -15,7 +15,7 @@ use tracing::warn;
 use super::meta::{LAST_APPLIED, Meta};
 use crate::key::Key;
 use crate::kind::Kind;
-use crate::ownership::syncer_owns;
+use crate::ownership::{last_syncer, synced};
 use crate::placement::ReadRules;
 use crate::subject::{Front, Subject, WorkloadKey};
 use crate::watch::{Source, Watched};
@@ -74,9 +74,9 @@ impl<'de, T: Served> Deserialize<'de> for Resource<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let mut object = Value::deserialize(deserializer)?;
         let meta = Meta::deserialize(&object["metadata"]).map_err(serde::de::Error::custom)?;
-        let change_id_synced = syncer_owns(&object, &["f:spec", "f:changeID"]);
+        let change_id_synced = last_syncer(&object, "/spec/changeID").is_some();
         let synced = match T::FRONT {
-            Front::StatefulsetRollout => crate::ownership::synced(&object),
+            Front::StatefulsetRollout => synced(&object),
             Front::Rollout | Front::BatchRelease => Synced::default(),
         };
         if let Some(metadata) = object["metadata"].as_object_mut() {

@@ -12,7 +12,6 @@
 mod entry;
 mod field_set;
 mod request;
-mod syncer;
 mod writer;
 
 use serde_json::Value;
@@ -21,10 +20,8 @@ use self::entry::Entry;
 pub(crate) use self::entry::any_borrowed;
 use self::field_set::FieldSet;
 pub use self::request::{Borrowed, borrowed, give_back};
-pub use self::syncer::last_syncer;
-pub(crate) use self::syncer::synced;
-pub(crate) use self::writer::syncer_owns;
-pub use self::writer::{is_operator, is_syncer};
+pub(crate) use self::writer::synced;
+pub use self::writer::{is_operator, is_syncer, last_syncer};
 
 /// The name of the commands in `managedFields`.
 pub const COMMAND_MANAGER: &str = "sluice-cli";

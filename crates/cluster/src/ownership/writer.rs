@@ -1,16 +1,19 @@
-//! Which field manager makes a write.
+//! Which field manager makes a write, or has made the last one.
 
 use api::rejection::SYNCERS;
+use engine::front::statefulset_rollout::repeat::Synced;
 use serde_json::Value;
 
+use super::COMMAND_MANAGER;
 use super::entry::Entry;
+use crate::rollback::ROLLOUT_TEMPLATE;
 use crate::wire::FIELD_MANAGER;
 
 /// Whether Argo CD or Flux sends the update in this admission request.
 pub fn is_syncer(request: &Value) -> bool {
     match writer(request) {
         Some(name) => SYNCERS.contains(&name.as_str()),
-        None => syncer_owns(&request["object"], &["f:spec"]),
+        None => last_syncer(&request["object"], "/spec").is_some(),
     }
 }
 
@@ -19,13 +22,26 @@ pub fn is_operator(request: &Value) -> bool {
     writer(request).is_some_and(|name| name == FIELD_MANAGER)
 }
 
-/// Whether Argo CD or Flux owns the field at `path`, or one below it.
-pub(crate) fn syncer_owns(object: &Value, path: &[&str]) -> bool {
-    let mut entries = object["metadata"]["managedFields"].as_array().into_iter().flatten();
-    entries.any(|entry| {
-        SYNCERS.iter().any(|name| entry["manager"] == *name)
-            && path.iter().try_fold(&entry["fieldsV1"], |fields, step| fields.get(step)).is_some()
-    })
+/// The syncer among the owners of the field at the JSON pointer `field`, unless another owner has written since.
+///
+/// Times are whole seconds. A tie goes to the syncer, because a wrong hold does less harm than a wrong release.
+pub fn last_syncer(object: &Value, field: &str) -> Option<&'static str> {
+    let path = field.replace('/', "/f:");
+    let entries = object["metadata"]["managedFields"].as_array()?.iter();
+    let owners = entries.filter(|it| {
+        it["fieldsV1"].pointer(&path).is_some()
+            && it["manager"] != FIELD_MANAGER
+            && it["manager"] != COMMAND_MANAGER
+    });
+    let syncer = |entry: &Value| SYNCERS.into_iter().find(|it| entry["manager"] == *it);
+    owners.map(|it| (it["time"].as_str(), syncer(it))).max()?.1
+}
+
+/// The same for the parts of a StatefulsetRollout's spec.
+pub(crate) fn synced(rollout: &Value) -> Synced {
+    let [spec, template, identity] = ["/spec", ROLLOUT_TEMPLATE, "/spec/rolloutIdentity"]
+        .map(|it| last_syncer(rollout, it).is_some());
+    Synced { spec, template, identity }
 }
 
 /// `None` if it gives no name, and only removes fields or changes its own within the second of its last write.
@@ -57,6 +73,22 @@ mod tests {
 
     fn entry(manager: &str, time: &str, field: &str) -> Value {
         json!({"manager": manager, "operation": "Update", "time": time, "fieldsV1": {"f:spec": {field: {}}}})
+    }
+
+    #[test]
+    fn the_latest_owner_of_the_field_counts() {
+        for (manager, time, field, expect) in [
+            ("kubectl", "1", "f:template", true),
+            ("kubectl", "2", "f:template", true),
+            ("kubectl", "3", "f:template", false),
+            ("kubectl", "3", "f:replicas", true),
+            (COMMAND_MANAGER, "3", "f:template", true),
+        ] {
+            let entries =
+                [entry("helm-controller", "2", "f:template"), entry(manager, time, field)];
+            let object = json!({"metadata": {"managedFields": entries}});
+            assert_eq!(last_syncer(&object, "/spec/template").is_some(), expect, "{object}");
+        }
     }
 
     #[test]
