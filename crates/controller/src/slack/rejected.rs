@@ -10,10 +10,10 @@ pub(super) fn explain(reason: String, state: ReportState, rejected: Option<&Reje
         None => reason,
         Some(rejection) if rejection.held => rejection.message(),
         Some(Rejection { revision, .. }) => {
-            let stop = if reason.is_empty() { "" } else { ". " };
+            // The reason is last, because a long one is cut short.
+            let reason = if reason.is_empty() { reason } else { format!(" Details: {reason}") };
             format!(
-                "{}{stop}If Argo CD or Flux applies revision {revision} again, it is held back until `sluice retry`.",
-                reason.trim_end_matches('.')
+                "If Argo CD or Flux applies revision {revision} again, it is held back until `sluice retry`.{reason}"
             )
         }
     }

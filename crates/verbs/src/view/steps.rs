@@ -167,6 +167,7 @@ impl StepsSummary {
             let held = held(&status).and_then(|it| it.known_reason());
             waits_for(&state, canary.batch.as_ref(), held)
         };
+        let is_released = canary.observed_workload_generation.unwrap_or(0) >= counted.generation;
         let summary = Self {
             rejected: status.rejected.as_ref().map(|it| Box::new(it.into())),
             group: status.group.clone().map(Box::new),
@@ -188,8 +189,8 @@ impl StepsSummary {
             )),
             current: observed_generation >= generation
                 && !matches!(state, RolloutState::Unseen | RolloutState::Held)
-                && counted.seen
-                && canary.observed_workload_generation.unwrap_or(0) >= counted.generation,
+                // A held template starts no release, so no status records its generation.
+                && (state == RolloutState::Rejected || (counted.seen && is_released)),
             paused: rollout.spec.strategy.paused == Some(true),
             disabled: rollout.spec.disabled == Some(true),
             replicas: counted.replicas,

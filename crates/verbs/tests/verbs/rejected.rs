@@ -38,6 +38,7 @@ fn held_objects(version: &str) -> (Value, Value) {
         record[field] = json!(template_fingerprint(&web::deployment(version)["spec"]["template"]));
     }
     deployment["metadata"]["annotations"][ANNOTATION] = json!(record.to_string());
+    deployment["metadata"]["generation"] = json!(99);
     (rollout, deployment)
 }
 

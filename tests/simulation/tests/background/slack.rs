@@ -237,6 +237,43 @@ fn a_failure_is_announced_but_neither_an_old_rollout_nor_scaling() {
 }
 
 #[test]
+fn syncs_of_a_rejected_template_repeat_no_message_and_no_callback() {
+    run(async |harness, services| {
+        let mut rollout = by_percent("app:v1");
+        rollout["spec"]["channel"] = json!(CHANNEL);
+        rollout["spec"]["bapi"] = json!({"bapiUrl": services.url, "stageId": "one"});
+        request(harness, "POST", PERCENT, rollout).await;
+        let policy = json!({"progressDeadlineSeconds": 30, "onFailure": "RollBack"});
+        change(harness, PERCENT, json!({"spec": policy})).await;
+        let path = format!("{PERCENT}/web?fieldManager=helm-controller");
+        // A merge patch leaves the rollback's defaults in the template.
+        let sync = async |replicas: usize, cpu: Value| {
+            let mut patch = by_percent("app:broken");
+            patch["spec"]["rolloutIdentity"] = json!(replicas.to_string());
+            patch["spec"]["percent"] = json!(10 * replicas);
+            let set = &mut patch["spec"]["statefulset"]["spec"];
+            set["replicas"] = json!(replicas);
+            set["template"]["spec"]["containers"][0]["resources"] = json!({"limits": {"cpu": cpu}});
+            request(harness, "PATCH", &path, patch).await;
+            wait(90).await;
+        };
+        sync(2, json!("0.5")).await;
+        let called = services.releases.received("one");
+        for replicas in [3, 4] {
+            sync(replicas, json!("500m")).await;
+            let status = crate::outside::status(harness).await;
+            assert!(
+                status["rejected"]["held"] == true && status["phase"] == "RolloutFailed",
+                "{status}"
+            );
+            assert_eq!(status["readyReplicas"], replicas);
+        }
+        assert_eq!(services.releases.received("one"), called);
+        assert_channel(services, &["v1: done", "failed", "held back until"]);
+    });
+}
+
+#[test]
 fn an_outdated_crd_that_prunes_the_receipt_causes_no_endless_writes() {
     run(async |harness, services| {
         let path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/\

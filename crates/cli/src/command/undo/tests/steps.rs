@@ -33,7 +33,10 @@ async fn in_mid_release_the_stable_template_comes_back_in_the_workload_at_once()
         "spec": {"containers": [{"name": "a", "image": "web:v1"}]},
     });
     assert_eq!(patch[1], json!({"op": "add", "path": "/spec/template", "value": template}));
-    assert_eq!(patch.as_array().unwrap().len(), 2, "nothing else of the Deployment is touched");
+    let mut annotations = patch[2]["value"].clone();
+    annotations.as_object_mut().unwrap().remove(api::rejection::ANNOTATION).unwrap();
+    assert_eq!(annotations, fakeapi::web::deployment("v2")["metadata"]["annotations"]);
+    assert_eq!(patch.as_array().unwrap().len(), 3, "nothing else of the Deployment is touched");
 }
 
 #[tokio::test(start_paused = true)]
