@@ -13,15 +13,18 @@ struct Form {
 /// The value for a query, and for the updated Pod or the stable one.
 type Metrics = fn(&str, bool) -> Option<f64>;
 
-/// Looks at `numerator / all`, where `tester-1` is updated.
+/// Looks at `numerator / all`, where `tester-1` was updated at 11:30.
 async fn look(numerator: &str, metrics: Metrics, more: &[&str]) -> (u8, String) {
     let answer = move |form: String| async move {
         let Query(Form { query, start, end }) =
             Query::try_from_uri(&format!("/?{form}").parse().unwrap()).unwrap();
         let series = |pod: &str| {
-            let value = metrics(&query, pod == "tester-1")?.to_string();
-            let values: Value = (start..=end).step_by(60).map(|at| json!([at, value])).collect();
-            Some(json!({"metric": {"pod": pod}, "values": values}))
+            let point = |at: i64| {
+                let value = metrics(&query, pod == "tester-1" && at >= NOON - 1800)?;
+                Some(json!([at, value.to_string()]))
+            };
+            let values = Vec::from_iter((start..=end).step_by(60).filter_map(point));
+            (!values.is_empty()).then(|| json!({"metric": {"pod": pod}, "values": values}))
         };
         let result: Value = ["tester-0", "tester-1"].into_iter().filter_map(series).collect();
         json!({"status": "success", "data": {"resultType": "matrix", "result": result}}).to_string()
