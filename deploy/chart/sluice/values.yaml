@@ -25,7 +25,7 @@ trafficRouting:
   # Let the operator change Services, Ingresses and HTTPRoutes, for Rollouts with trafficRoutings.
   enabled: false
 
-# This cluster's name in Slack, callbacks and bedrock.yaml.
+# This cluster's name in Slack, callbacks, checks and bedrock.yaml.
 clusterName: ""
 
 # The cluster's DNS domain, for the full name of the release API's Service.
@@ -66,6 +66,8 @@ consul:
 prometheus:
   # Where checks send their queries, as in http://prometheus-operated.monitoring.svc:9090.
   url: ""
+  # The label that has clusterName, if several clusters share this Prometheus.
+  clusterLabel: ""
   # A Secret whose key `token` is a bearer token.
   tokenSecret: ""
   # Instead, a Secret whose key `auth` is USER:PASSWORD.
