@@ -18,6 +18,8 @@ pub struct Script {
     pub kind: Option<&'static Kind>,
     /// Whether a Deployment has the MinReadySeconds strategy.
     pub min_ready: bool,
+    /// Whether an Ingress gives each step but the last as large a share as it has Pods.
+    pub routed: bool,
     /// `onFailure: RollBack`.
     pub rolls_back: bool,
     /// Whether the user approves, or raises `percent`, without waiting for the verdict.
@@ -77,6 +79,7 @@ impl Script {
         Self {
             kind: kind.map(|(kind, _)| kind),
             min_ready: kind.is_some_and(|(_, min_ready)| min_ready),
+            routed: false,
             rolls_back: rng.bool(),
             eager: rng.bool(),
             annotated: true,
@@ -109,6 +112,14 @@ impl Script {
                 batches::script::rollout(&start)
             }
         };
+        if self.routed {
+            let canary = &mut rollout["spec"]["strategy"]["canary"];
+            canary["trafficRoutings"] = json!([{"service": "web", "ingress": {"name": "web"}}]);
+            for (step, percent) in PERCENTS[..2].iter().enumerate() {
+                canary["steps"][step]["traffic"] = json!(format!("{percent}%"));
+            }
+            objects.extend(network());
+        }
         if self.annotated {
             rollout["metadata"]["annotations"] = json!({"sluice.dev/check": "web"});
         }
@@ -171,6 +182,23 @@ impl Script {
             rolls_back: self.rolls_back,
         }
     }
+}
+
+fn network() -> [(String, Value); 2] {
+    let service = json!({
+        "apiVersion": "v1", "kind": "Service", "metadata": {"name": "web"},
+        "spec": {"selector": {"app": "web"}, "ports": [{"port": 80}]},
+    });
+    let backend = json!({"service": {"name": "web", "port": {"number": 80}}});
+    let paths = json!([{"path": "/", "pathType": "Prefix", "backend": backend}]);
+    let ingress = json!({
+        "apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": {"name": "web"},
+        "spec": {"rules": [{"host": "web.example.com", "http": {"paths": paths}}]},
+    });
+    [
+        ("/api/v1/namespaces/default/services".into(), service),
+        ("/apis/networking.k8s.io/v1/namespaces/default/ingresses".into(), ingress),
+    ]
 }
 
 /// An outage can outlast the progress deadline.

@@ -36,6 +36,15 @@ fn seeds_2_to_27() {
 
 #[test]
 #[ignore = "slow"]
+fn routed_steps_keep_the_same_promises() {
+    for seed in 0..8 {
+        let script = Script { routed: true, kind: Script::of(1).kind, ..Script::of(seed) };
+        expect_kept(&script, &FaultMode::Rate(seed, 0.02));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_seed_replays_exactly() {
     assert_eq!(seeded(1).log, seeded(1).log);
 }
@@ -61,11 +70,12 @@ fn expect_kept(script: &Script, faults: &FaultMode) -> Report {
     report
 }
 
-/// These versions in turn, on a StatefulsetRollout and on Rollouts of two kinds.
+/// These versions in turn, on a StatefulsetRollout, on Rollouts of two kinds, and with routing.
 fn expect_judged(versions: &[Version], rolls_back: bool) {
-    for seed in [0, 1, 3] {
+    for (seed, routed) in [(0, false), (1, false), (3, false), (1, true)] {
         let releases = versions.iter().map(|&version| Release { version, mishaps: Vec::new() });
         let script = Script {
+            routed,
             rolls_back,
             drops_annotation: true,
             eager: true,
