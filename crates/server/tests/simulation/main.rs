@@ -60,12 +60,6 @@ fn automatic_releases() {
 
 #[test]
 #[ignore = "slow"]
-fn automatic_releases_of_a_lone_pod() {
-    check(2..4, automatic::play);
-}
-
-#[test]
-#[ignore = "slow"]
 fn seeds_3_to_8() {
     check(3..9, by_hand);
 }

@@ -33,7 +33,7 @@ pub(crate) fn play(seed: u64) -> Outcome {
     let mut rng = Rng::with_seed(seed);
     let shape = Shape {
         kind: if seed % 2 == 1 { ServiceKind::Deployment } else { ServiceKind::StatefulSet },
-        replicas: if seed % 8 / 2 == 1 { 1 } else { 4 },
+        replicas: if matches!(seed % 8, 1 | 2) { 1 } else { 4 },
         staggered: rng.bool(),
         on_failure: if rng.bool() { OnFailure::RollBack } else { OnFailure::Hold },
     };
