@@ -61,6 +61,6 @@ mod tests {
     async fn comparisons_alone_are_admitted_with_a_warning() {
         let admitted = answer(&object("cpu{$pods}"), &Value::Null);
         assert_eq!(admitted["allowed"], true);
-        assert!(admitted["warnings"].to_string().contains("last step"), "{admitted}");
+        assert!(admitted["warnings"].to_string().contains("only comparisons"), "{admitted}");
     }
 }

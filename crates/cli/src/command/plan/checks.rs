@@ -175,7 +175,7 @@ mod tests {
                 Some(780),
                 "error-limit) holds each step for about 13m after",
             ),
-            (&[], Some(&with), Some(60), "(cpu) holds each step for about 1m"),
+            (&[], Some(&with), Some(60), "(cpu) holds each step for about 60s"),
             (&[], Some(&without), None, "RolloutCheck web does not exist"),
             (&[], None, None, "RolloutCheck web is not in the files"),
         ] {
