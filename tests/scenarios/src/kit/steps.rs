@@ -247,14 +247,17 @@ impl Steps {
     }
 
     /// Nothing of a release stands on the workload but the label by which webhooks select, its own fields are
-    /// as they were before, and there is no BatchRelease.
+    /// as they were before, and there is no BatchRelease. A rejection that the Rollout reports stays recorded.
     pub(crate) async fn given_back(&self, before: &Value) -> Outcome {
         let after = self.web.read().await?;
+        let rollout = self.env.get(RELEASED, "web").await.unwrap_or_default();
+        let remembers = rollout["status"]["rejected"].is_object();
         for map in ["annotations", "labels"] {
             for key in after["metadata"][map].as_object().into_iter().flatten().map(|(key, _)| key)
             {
                 let ours = key.contains("rollouts.kruise.io/") || key.contains("sluice.dev/");
-                ensure(!ours || key == WORKLOAD_TYPE, || format!("{key} is left: {after}"))?;
+                let stays = key == WORKLOAD_TYPE || (remembers && key == "sluice.dev/rejected");
+                ensure(!ours || stays, || format!("{key} is left: {after}"))?;
             }
         }
         self.has_strategy_of(before).await?;
