@@ -105,7 +105,7 @@ pub struct Kind(pub &'static str, pub &'static str);
 /// How often something is asked that may be asked again.
 const TRIES: u32 = 4;
 /// The media type of a server-side apply.
-const APPLY: &str = "application/apply-patch+yaml";
+pub(crate) const APPLY: &str = "application/apply-patch+yaml";
 
 /// `StatefulsetRollout`s.
 pub const ROLLOUTS: Kind = Kind("/apis/bedrock.operator.slack.com/v1", "statefulsetrollouts");
@@ -169,7 +169,8 @@ impl Env {
         let again = method == "GET" || content == APPLY;
         let mut tries = if again { TRIES } else { 1 };
         loop {
-            let answer = self.send_once(method, path, content, body).await;
+            let request = http::Request::builder().method(method).uri(path);
+            let answer = self.send_once(request, content, body).await;
             tries -= 1;
             match answer {
                 Err(refused) if tries > 0 && refused.is_overload() => {
@@ -180,17 +181,14 @@ impl Env {
         }
     }
 
-    async fn send_once(
+    pub(crate) async fn send_once(
         &self,
-        method: &str,
-        path: &str,
+        request: http::request::Builder,
         content: &str,
         body: &Value,
     ) -> Result<Value, Refused> {
         let bytes = if body.is_null() { Vec::new() } else { body.to_string().into_bytes() };
-        let request = http::Request::builder()
-            .method(method)
-            .uri(path)
+        let request = request
             .header(http::header::CONTENT_TYPE, content)
             .body(bytes)
             .map_err(|error| Refused { code: 400, message: error.to_string() })?;

@@ -7,6 +7,7 @@
 pub mod applier;
 pub mod backup;
 pub mod env;
+pub mod gitops;
 pub mod kinds;
 mod kit;
 mod order;

@@ -286,6 +286,13 @@ macro_rules! with_scenarios {
                 fields_that_were_left_borrowed_are_given_back,
                 the_number_of_steps_may_change_together_with_the_template,
             }
+            synced {
+                a_rollback_outlasts_argo_cds_client_side_applies,
+                a_rollback_outlasts_argo_cds_server_side_applies,
+                a_rollback_outlasts_argo_cds_replacements,
+                a_rollback_outlasts_fluxs_kustomization,
+                a_rollback_outlasts_fluxs_helm_retries,
+            }
             scaled {
                 a_set_that_grows_in_a_step_reverts_the_surplus,
                 an_ordered_set_that_grows_keeps_the_share,

@@ -31,7 +31,7 @@ impl Scenario {
                 &[true]
             }
             "min_ready_floor" | "failing" | "own_settings" | "containers" => &[true],
-            "applies" | "blue_green" | "canary" => &[true],
+            "applies" | "blue_green" | "canary" | "synced" => &[true],
             "kstatus" | "update_rules" => &[false, true],
             "bad_input" | "claim" | "published" | "release" | "steps" | "users" | "changes"
             | "scaled" | "surplus" | "standstill" | "shapes" | "health" | "metadata"

@@ -26,4 +26,5 @@ pub(crate) mod surplus;
 pub(crate) mod shapes;
 pub(crate) mod standstill;
 pub(crate) mod steps;
+pub(crate) mod synced;
 pub(crate) mod users;

@@ -6,7 +6,9 @@ mod tools;
 use std::time::Duration;
 
 use kube::Client;
+use scenarios::Env;
 use scenarios::env::{DEPLOYMENTS, RELEASED, ROLLOUTS, SETS};
+use scenarios::gitops::{App, BROKEN, Shape, Tool};
 use serde_json::{Value, json};
 use simulation::{Harness, in_virtual_time, send};
 
@@ -146,4 +148,24 @@ fn the_checks_of_a_statefulset_rollout_follow_its_phases() {
         release("app:v1").await;
         web.after(120, "Healthy", "Current").await;
     });
+}
+
+#[test]
+#[ignore = "needs lua5.1"]
+fn a_rejected_revision_reads_as_failed_until_its_fix() {
+    for shape in [Shape::steps(DEPLOYMENTS), Shape::percent("Report")] {
+        play(&shape.resource.path("default"), async |web| {
+            let (client, namespace) = (web.client.clone(), "default".to_owned());
+            let look = Duration::from_secs(2);
+            let env = Env { client, namespace, look, services: Default::default(), patience: 1 };
+            tokio::time::sleep(look).await;
+            let mut app = App::install(&env, "web", Tool::HelmRetrying, shape).await.unwrap();
+            app.commit(BROKEN).await.unwrap();
+            app.is_rejected().await.unwrap();
+            app.is_held().await.unwrap();
+            web.after(1, "Degraded", "Failed").await;
+            app.is_fixed().await.unwrap();
+            web.after(1, "Healthy", "Current").await;
+        });
+    }
 }

@@ -16,6 +16,7 @@ mod refused;
 mod restore;
 mod scaled_down;
 mod stage;
+mod synced;
 mod unlabelled;
 mod undo;
 mod user;
