@@ -12,7 +12,7 @@ use crate::testbed::Testbed;
 
 impl Testbed {
     /// Backs up the rollout and its workload, and destroys them while no operator runs.
-    pub(crate) async fn lose_everything(&mut self, workloads: &Collection) -> Vec<(String, Value)> {
+    pub async fn lose_everything(&mut self, workloads: &Collection) -> Vec<(String, Value)> {
         let mut owners =
             [RELEASES, CONTROLLER_REVISIONS, ROLLOUTS, STATEFULSET_ROLLOUTS, workloads.clone()];
         // The order in which Velero restores them.
@@ -37,7 +37,7 @@ impl Testbed {
     }
 
     /// Creates the objects of a backup, each at its collection's path.
-    pub(crate) async fn restore(&mut self, backup: Vec<(String, Value)>) {
+    pub async fn restore(&mut self, backup: Vec<(String, Value)>) {
         self.recorder.note_disruption();
         for (path, object) in backup {
             let metadata = object["metadata"].clone();

@@ -11,6 +11,7 @@ pub mod recorder;
 pub mod pods;
 mod stable;
 mod backup;
+mod seeds;
 pub mod testbed;
 pub mod bedrock;
 pub mod batches;
@@ -19,6 +20,7 @@ pub mod checks;
 pub mod traffic;
 
 pub use rehearsal::harness::{self, Harness, Operator, in_virtual_time, send, wait_for};
+pub use seeds::seeds;
 pub use testbed::{FaultMode, Report};
 
 /// Here rather than in the test binaries, which are not optimised.

@@ -19,7 +19,7 @@ pub const STATEFULSET_ROLLOUTS: Collection =
     Collection::known("bedrock.operator.slack.com", "statefulsetrollouts");
 
 /// The Rollout or StatefulsetRollout of the run.
-pub(crate) fn rollout(view: &impl View) -> Option<&Object> {
+pub fn rollout(view: &impl View) -> Option<&Object> {
     let mut collections = [ROLLOUTS, STATEFULSET_ROLLOUTS].into_iter();
     collections.find_map(|it| view.get(&Key::new(it, NAMESPACE, NAME)))
 }

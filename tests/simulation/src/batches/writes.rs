@@ -97,7 +97,8 @@ fn check_target(
     after: &Snapshot,
 ) -> Vec<String> {
     let mut broken = Vec::new();
-    let replaced = before.replicas() != after.replicas();
+    // After the write of an automatic rollback, the stable Pods would count as moved.
+    let replaced = before.replicas() != after.replicas() || before.image() != after.image();
     if !before.is_observed() || !before.is_in_release() || replaced || !recorder.is_undisturbed() {
         return broken;
     }

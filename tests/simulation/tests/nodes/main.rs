@@ -14,19 +14,9 @@ mod failing_server;
 
 use std::ops::Range;
 
-use simulation::in_virtual_time;
+use simulation::{in_virtual_time, seeds};
 
 use crate::script::Script;
-
-/// The seeds in `$SEEDS`, as `17` or `0..100`, or else the usual ones.
-fn seeds(usual: Range<u64>) -> Range<u64> {
-    let Ok(text) = std::env::var("SEEDS") else { return usual };
-    let number = |text: &str| text.parse::<u64>().expect("SEEDS is like 17 or 0..100");
-    match text.split_once("..") {
-        Some((from, to)) => number(from)..number(to),
-        None => number(&text)..number(&text) + 1,
-    }
-}
 
 fn check(name: &str, script: fn(u64) -> Script, usual: Range<u64>) {
     let (seeds, mut failed) = (seeds(usual), Vec::new());

@@ -27,7 +27,7 @@ const BUDGETS: &str = "/apis/policy/v1/namespaces/default/poddisruptionbudgets";
 const WEBHOOKS: &str = "/apis/admissionregistration.k8s.io/v1";
 
 /// The admission service that answers the webhook now, if any.
-pub(crate) type WebhookSlot = Arc<Mutex<Option<Webhook>>>;
+pub type WebhookSlot = Arc<Mutex<Option<Webhook>>>;
 
 struct Run {
     testbed: Testbed,
@@ -105,7 +105,7 @@ pub async fn run_script(seed: u64, script: &Script, fault_mode: FaultMode) -> Re
 }
 
 /// Registers the webhooks; each call goes to the service that is in the slot then.
-pub(crate) async fn register_webhooks(harness: &Harness, webhook: &WebhookSlot) {
+pub async fn register_webhooks(harness: &Harness, webhook: &WebhookSlot) {
     let webhook = Arc::clone(webhook);
     harness.cluster.register_webhook_service(Arc::new(move |call| {
         let path = call.url.as_deref().and_then(|url| url.strip_prefix(WEBHOOK_URL)).unwrap_or("");
