@@ -24,12 +24,17 @@ spec:
               checks:
                 description: From 1 to 10 checks. The worst verdict among them is the step's.
                 items:
-                  description: One query or URL.
+                  description: One preset, query or URL.
                   properties:
                     dividedBy:
                       description: A denominator for the query. A missing numerator then counts as zero.
                       maxLength: 8192
                       type: string
+                    followsLoad:
+                      description: >-
+                        Whether the value grows with a Pod's requests, as CPU does. By default that is
+                        read from the query.
+                      type: boolean
                     max:
                       description: >-
                         A fixed upper limit instead of the comparison. Three breaches in ten samples
@@ -43,18 +48,52 @@ spec:
                     name:
                       description: A DNS label that no other check here has.
                       type: string
+                    namespaceLabel:
+                      description: Replaces the spec's namespaceLabel for this check.
+                      maxLength: 8192
+                      type: string
                     onNoData:
                       description: "What too few samples mean: Hold (the default) waits for more, and Skip lets the step end."
                       enum:
                       - Hold
                       - Skip
                       type: string
+                    podLabel:
+                      description: Replaces the spec's podLabel for this check.
+                      maxLength: 8192
+                      type: string
+                    preset:
+                      description: "Instead of a query: a built-in one, with its own rule unless the check has a tolerance, max or min."
+                      enum:
+                      - cpu
+                      - memory
+                      - restarts
+                      - otel-errors
+                      - otel-latency
+                      - otel-throughput
+                      - istio-errors
+                      - istio-latency
+                      - istio-throughput
+                      - linkerd-errors
+                      - linkerd-latency
+                      - linkerd-throughput
+                      type: string
                     query:
                       description: |-
                         PromQL with one series for each Pod. $pods stands for the matchers of the namespace and the Pods;
-                        $namespace, $name and $revision describe the workload. Without $pods: one series, and max or min.
+                        $namespace, $name, $revision, $podRevision and $cluster describe the workload. Without $pods: one
+                        series, and max or min.
                       maxLength: 8192
                       type: string
+                    steps:
+                      description: |-
+                        The steps that it applies to, by default all: a Rollout's indexes from 1, or a StatefulsetRollout's
+                        percents.
+                      items:
+                        format: int32
+                        minimum: 1
+                        type: integer
+                      type: array
                     tolerance:
                       description: The same as an amount in the metric's unit, which error ratios need.
                       minimum: 0
@@ -97,6 +136,11 @@ spec:
                 description: The metrics' label for a Pod's name, by default pod.
                 maxLength: 8192
                 type: string
+              rangeSeconds:
+                description: The range of the presets' rates, by default 120. It must hold two scrapes.
+                format: int32
+                minimum: 1
+                type: integer
               warmUpSeconds:
                 description: >-
                   Ignored time after a Pod becomes ready, by default 60. Sluice adds the query's

@@ -421,6 +421,23 @@ spec:
                     format: date-time
                     nullable: true
                     type: string
+                  awaitsApproval:
+                    description: True if a person has yet to decide what follows the step.
+                    type: boolean
+                  baseline:
+                    description: What stands in for the stable Pods.
+                    properties:
+                      compared:
+                        description: The checks that need no stand-in any more.
+                        items:
+                          type: string
+                        type: array
+                      pods:
+                        description: Stable Pods from the release's start, whose history is used.
+                        items:
+                          type: string
+                        type: array
+                    type: object
                   checks:
                     description: Each check, in the RolloutCheck's order.
                     items:
@@ -521,6 +538,41 @@ spec:
                     format: date-time
                     nullable: true
                     type: string
+                  readyPods:
+                    description: Up to 50 updated Pods that have been ready.
+                    items:
+                      description: An updated Pod that has been ready.
+                      properties:
+                        at:
+                          description: When it first was.
+                          format: date-time
+                          type: string
+                        name:
+                          description: Its name.
+                          type: string
+                      type: object
+                    type: array
+                  rejected:
+                    description: When Pods of rejected versions ran. No history has these times.
+                    items:
+                      description: A time in which Pods of a rejected version ran.
+                      properties:
+                        from:
+                          description: Absent if it is not known.
+                          format: date-time
+                          nullable: true
+                          type: string
+                        until:
+                          description: Absent while some still run.
+                          format: date-time
+                          nullable: true
+                          type: string
+                      type: object
+                    type: array
+                  replacements:
+                    description: How often this step has lost the Pods that it had watched longest.
+                    format: int64
+                    type: integer
                   retriedAt:
                     description: When a failure of this revision was last cleared.
                     format: date-time
@@ -532,6 +584,9 @@ spec:
                   since:
                     description: "When this attempt began: with the step, a retry, or the end of a pause."
                     format: date-time
+                    type: string
+                  specHash:
+                    description: Identifies the RolloutCheck's spec, as of the latest look.
                     type: string
                   stableRevision:
                     description: The revision that it is compared with.
@@ -564,6 +619,27 @@ spec:
                     format: date-time
                     nullable: true
                     type: string
+                  traffic:
+                    description: The step's routing, if the Rollout has trafficRoutings.
+                    properties:
+                      divergedAt:
+                        description: Since when requests have flowed otherwise.
+                        format: date-time
+                        nullable: true
+                        type: string
+                      percent:
+                        description: "For Weighted: the updated Pods' share."
+                        format: int64
+                        type: integer
+                      routing:
+                        description: Even, Weighted or Matched.
+                        type: string
+                      since:
+                        description: Since when the step has had its Pods and this routing.
+                        format: date-time
+                        nullable: true
+                        type: string
+                    type: object
                   verdict:
                     description: Failed, Inconclusive, Watching, Passed or Skipped.
                     type: string
@@ -694,6 +770,34 @@ spec:
                 type: integer
               phase:
                 description: Initial, Healthy, Progressing, Terminating, Disabling or Disabled.
+                type: string
+              rejected:
+                description: >-
+                  The revision that onFailure or an abort took back, until a new template or a
+                  retry.
+                properties:
+                  cause:
+                    default: ""
+                    description: Why it was rejected.
+                    type: string
+                  held:
+                    default: false
+                    description: Whether it has been applied again, and is kept from the Pods.
+                    type: boolean
+                  revision:
+                    default: ""
+                    description: The rejected revision.
+                    type: string
+                  since:
+                    default: "1970-01-01T00:00:00Z"
+                    description: When it was rejected.
+                    format: date-time
+                    type: string
+                type: object
+              rejectedChangeID:
+                description: >-
+                  The changeID that was last seen while a revision is rejected. Another one that
+                  a person writes retries it.
                 type: string
               slackMessage:
                 description: The Slack message that is edited as the release goes on.
@@ -1292,6 +1396,23 @@ spec:
                     format: date-time
                     nullable: true
                     type: string
+                  awaitsApproval:
+                    description: True if a person has yet to decide what follows the step.
+                    type: boolean
+                  baseline:
+                    description: What stands in for the stable Pods.
+                    properties:
+                      compared:
+                        description: The checks that need no stand-in any more.
+                        items:
+                          type: string
+                        type: array
+                      pods:
+                        description: Stable Pods from the release's start, whose history is used.
+                        items:
+                          type: string
+                        type: array
+                    type: object
                   checks:
                     description: Each check, in the RolloutCheck's order.
                     items:
@@ -1392,6 +1513,41 @@ spec:
                     format: date-time
                     nullable: true
                     type: string
+                  readyPods:
+                    description: Up to 50 updated Pods that have been ready.
+                    items:
+                      description: An updated Pod that has been ready.
+                      properties:
+                        at:
+                          description: When it first was.
+                          format: date-time
+                          type: string
+                        name:
+                          description: Its name.
+                          type: string
+                      type: object
+                    type: array
+                  rejected:
+                    description: When Pods of rejected versions ran. No history has these times.
+                    items:
+                      description: A time in which Pods of a rejected version ran.
+                      properties:
+                        from:
+                          description: Absent if it is not known.
+                          format: date-time
+                          nullable: true
+                          type: string
+                        until:
+                          description: Absent while some still run.
+                          format: date-time
+                          nullable: true
+                          type: string
+                      type: object
+                    type: array
+                  replacements:
+                    description: How often this step has lost the Pods that it had watched longest.
+                    format: int64
+                    type: integer
                   retriedAt:
                     description: When a failure of this revision was last cleared.
                     format: date-time
@@ -1403,6 +1559,9 @@ spec:
                   since:
                     description: "When this attempt began: with the step, a retry, or the end of a pause."
                     format: date-time
+                    type: string
+                  specHash:
+                    description: Identifies the RolloutCheck's spec, as of the latest look.
                     type: string
                   stableRevision:
                     description: The revision that it is compared with.
@@ -1435,6 +1594,27 @@ spec:
                     format: date-time
                     nullable: true
                     type: string
+                  traffic:
+                    description: The step's routing, if the Rollout has trafficRoutings.
+                    properties:
+                      divergedAt:
+                        description: Since when requests have flowed otherwise.
+                        format: date-time
+                        nullable: true
+                        type: string
+                      percent:
+                        description: "For Weighted: the updated Pods' share."
+                        format: int64
+                        type: integer
+                      routing:
+                        description: Even, Weighted or Matched.
+                        type: string
+                      since:
+                        description: Since when the step has had its Pods and this routing.
+                        format: date-time
+                        nullable: true
+                        type: string
+                    type: object
                   verdict:
                     description: Failed, Inconclusive, Watching, Passed or Skipped.
                     type: string
@@ -1558,6 +1738,34 @@ spec:
                 type: integer
               phase:
                 description: Initial, Healthy, Progressing, Terminating, Disabling or Disabled.
+                type: string
+              rejected:
+                description: >-
+                  The revision that onFailure or an abort took back, until a new template or a
+                  retry.
+                properties:
+                  cause:
+                    default: ""
+                    description: Why it was rejected.
+                    type: string
+                  held:
+                    default: false
+                    description: Whether it has been applied again, and is kept from the Pods.
+                    type: boolean
+                  revision:
+                    default: ""
+                    description: The rejected revision.
+                    type: string
+                  since:
+                    default: "1970-01-01T00:00:00Z"
+                    description: When it was rejected.
+                    format: date-time
+                    type: string
+                type: object
+              rejectedChangeID:
+                description: >-
+                  The changeID that was last seen while a revision is rejected. Another one that
+                  a person writes retries it.
                 type: string
               slackMessage:
                 description: The Slack message that is edited as the release goes on.

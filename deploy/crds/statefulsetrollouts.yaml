@@ -751,6 +751,23 @@ spec:
                     format: date-time
                     nullable: true
                     type: string
+                  awaitsApproval:
+                    description: True if a person has yet to decide what follows the step.
+                    type: boolean
+                  baseline:
+                    description: What stands in for the stable Pods.
+                    properties:
+                      compared:
+                        description: The checks that need no stand-in any more.
+                        items:
+                          type: string
+                        type: array
+                      pods:
+                        description: Stable Pods from the release's start, whose history is used.
+                        items:
+                          type: string
+                        type: array
+                    type: object
                   checks:
                     description: Each check, in the RolloutCheck's order.
                     items:
@@ -851,6 +868,41 @@ spec:
                     format: date-time
                     nullable: true
                     type: string
+                  readyPods:
+                    description: Up to 50 updated Pods that have been ready.
+                    items:
+                      description: An updated Pod that has been ready.
+                      properties:
+                        at:
+                          description: When it first was.
+                          format: date-time
+                          type: string
+                        name:
+                          description: Its name.
+                          type: string
+                      type: object
+                    type: array
+                  rejected:
+                    description: When Pods of rejected versions ran. No history has these times.
+                    items:
+                      description: A time in which Pods of a rejected version ran.
+                      properties:
+                        from:
+                          description: Absent if it is not known.
+                          format: date-time
+                          nullable: true
+                          type: string
+                        until:
+                          description: Absent while some still run.
+                          format: date-time
+                          nullable: true
+                          type: string
+                      type: object
+                    type: array
+                  replacements:
+                    description: How often this step has lost the Pods that it had watched longest.
+                    format: int64
+                    type: integer
                   retriedAt:
                     description: When a failure of this revision was last cleared.
                     format: date-time
@@ -862,6 +914,9 @@ spec:
                   since:
                     description: "When this attempt began: with the step, a retry, or the end of a pause."
                     format: date-time
+                    type: string
+                  specHash:
+                    description: Identifies the RolloutCheck's spec, as of the latest look.
                     type: string
                   stableRevision:
                     description: The revision that it is compared with.
@@ -894,6 +949,27 @@ spec:
                     format: date-time
                     nullable: true
                     type: string
+                  traffic:
+                    description: The step's routing, if the Rollout has trafficRoutings.
+                    properties:
+                      divergedAt:
+                        description: Since when requests have flowed otherwise.
+                        format: date-time
+                        nullable: true
+                        type: string
+                      percent:
+                        description: "For Weighted: the updated Pods' share."
+                        format: int64
+                        type: integer
+                      routing:
+                        description: Even, Weighted or Matched.
+                        type: string
+                      since:
+                        description: Since when the step has had its Pods and this routing.
+                        format: date-time
+                        nullable: true
+                        type: string
+                    type: object
                   verdict:
                     description: Failed, Inconclusive, Watching, Passed or Skipped.
                     type: string
@@ -1125,6 +1201,51 @@ spec:
                 format: date-time
                 nullable: true
                 type: string
+              rejected:
+                description: >-
+                  The revision that onFailure or an abort took back, until a new template or a
+                  retry.
+                nullable: true
+                properties:
+                  cause:
+                    default: ""
+                    description: Why it was rejected.
+                    type: string
+                  held:
+                    default: false
+                    description: Whether it has been applied again, and is kept from the Pods.
+                    type: boolean
+                  revision:
+                    default: ""
+                    description: The rejected revision.
+                    type: string
+                  since:
+                    default: "1970-01-01T00:00:00Z"
+                    description: When it was rejected.
+                    format: date-time
+                    type: string
+                type: object
+              rejectedRecord:
+                description: What the operator needs to recognize the rejected template.
+                nullable: true
+                properties:
+                  despitePause:
+                    default: false
+                    description: Whether the rollback goes on although pauseRequested is true.
+                    type: boolean
+                  ended:
+                    description: A rejection that has ended, until its annotation is removed.
+                    nullable: true
+                    type: string
+                  restored:
+                    default: ""
+                    description: The fingerprint of the template that the rollback restored.
+                    type: string
+                  template:
+                    default: ""
+                    description: The fingerprint of the rejected template.
+                    type: string
+                type: object
               replicas:
                 description: Desired number of Pods.
                 format: int64

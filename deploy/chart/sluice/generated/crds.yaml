@@ -752,6 +752,23 @@ items:
                       format: date-time
                       nullable: true
                       type: string
+                    awaitsApproval:
+                      description: True if a person has yet to decide what follows the step.
+                      type: boolean
+                    baseline:
+                      description: What stands in for the stable Pods.
+                      properties:
+                        compared:
+                          description: The checks that need no stand-in any more.
+                          items:
+                            type: string
+                          type: array
+                        pods:
+                          description: Stable Pods from the release's start, whose history is used.
+                          items:
+                            type: string
+                          type: array
+                      type: object
                     checks:
                       description: Each check, in the RolloutCheck's order.
                       items:
@@ -852,6 +869,41 @@ items:
                       format: date-time
                       nullable: true
                       type: string
+                    readyPods:
+                      description: Up to 50 updated Pods that have been ready.
+                      items:
+                        description: An updated Pod that has been ready.
+                        properties:
+                          at:
+                            description: When it first was.
+                            format: date-time
+                            type: string
+                          name:
+                            description: Its name.
+                            type: string
+                        type: object
+                      type: array
+                    rejected:
+                      description: When Pods of rejected versions ran. No history has these times.
+                      items:
+                        description: A time in which Pods of a rejected version ran.
+                        properties:
+                          from:
+                            description: Absent if it is not known.
+                            format: date-time
+                            nullable: true
+                            type: string
+                          until:
+                            description: Absent while some still run.
+                            format: date-time
+                            nullable: true
+                            type: string
+                        type: object
+                      type: array
+                    replacements:
+                      description: How often this step has lost the Pods that it had watched longest.
+                      format: int64
+                      type: integer
                     retriedAt:
                       description: When a failure of this revision was last cleared.
                       format: date-time
@@ -863,6 +915,9 @@ items:
                     since:
                       description: "When this attempt began: with the step, a retry, or the end of a pause."
                       format: date-time
+                      type: string
+                    specHash:
+                      description: Identifies the RolloutCheck's spec, as of the latest look.
                       type: string
                     stableRevision:
                       description: The revision that it is compared with.
@@ -895,6 +950,27 @@ items:
                       format: date-time
                       nullable: true
                       type: string
+                    traffic:
+                      description: The step's routing, if the Rollout has trafficRoutings.
+                      properties:
+                        divergedAt:
+                          description: Since when requests have flowed otherwise.
+                          format: date-time
+                          nullable: true
+                          type: string
+                        percent:
+                          description: "For Weighted: the updated Pods' share."
+                          format: int64
+                          type: integer
+                        routing:
+                          description: Even, Weighted or Matched.
+                          type: string
+                        since:
+                          description: Since when the step has had its Pods and this routing.
+                          format: date-time
+                          nullable: true
+                          type: string
+                      type: object
                     verdict:
                       description: Failed, Inconclusive, Watching, Passed or Skipped.
                       type: string
@@ -1126,6 +1202,51 @@ items:
                   format: date-time
                   nullable: true
                   type: string
+                rejected:
+                  description: >-
+                    The revision that onFailure or an abort took back, until a new template or a
+                    retry.
+                  nullable: true
+                  properties:
+                    cause:
+                      default: ""
+                      description: Why it was rejected.
+                      type: string
+                    held:
+                      default: false
+                      description: Whether it has been applied again, and is kept from the Pods.
+                      type: boolean
+                    revision:
+                      default: ""
+                      description: The rejected revision.
+                      type: string
+                    since:
+                      default: "1970-01-01T00:00:00Z"
+                      description: When it was rejected.
+                      format: date-time
+                      type: string
+                  type: object
+                rejectedRecord:
+                  description: What the operator needs to recognize the rejected template.
+                  nullable: true
+                  properties:
+                    despitePause:
+                      default: false
+                      description: Whether the rollback goes on although pauseRequested is true.
+                      type: boolean
+                    ended:
+                      description: A rejection that has ended, until its annotation is removed.
+                      nullable: true
+                      type: string
+                    restored:
+                      default: ""
+                      description: The fingerprint of the template that the rollback restored.
+                      type: string
+                    template:
+                      default: ""
+                      description: The fingerprint of the rejected template.
+                      type: string
+                  type: object
                 replicas:
                   description: Desired number of Pods.
                   format: int64
@@ -1706,6 +1827,23 @@ items:
                       format: date-time
                       nullable: true
                       type: string
+                    awaitsApproval:
+                      description: True if a person has yet to decide what follows the step.
+                      type: boolean
+                    baseline:
+                      description: What stands in for the stable Pods.
+                      properties:
+                        compared:
+                          description: The checks that need no stand-in any more.
+                          items:
+                            type: string
+                          type: array
+                        pods:
+                          description: Stable Pods from the release's start, whose history is used.
+                          items:
+                            type: string
+                          type: array
+                      type: object
                     checks:
                       description: Each check, in the RolloutCheck's order.
                       items:
@@ -1806,6 +1944,41 @@ items:
                       format: date-time
                       nullable: true
                       type: string
+                    readyPods:
+                      description: Up to 50 updated Pods that have been ready.
+                      items:
+                        description: An updated Pod that has been ready.
+                        properties:
+                          at:
+                            description: When it first was.
+                            format: date-time
+                            type: string
+                          name:
+                            description: Its name.
+                            type: string
+                        type: object
+                      type: array
+                    rejected:
+                      description: When Pods of rejected versions ran. No history has these times.
+                      items:
+                        description: A time in which Pods of a rejected version ran.
+                        properties:
+                          from:
+                            description: Absent if it is not known.
+                            format: date-time
+                            nullable: true
+                            type: string
+                          until:
+                            description: Absent while some still run.
+                            format: date-time
+                            nullable: true
+                            type: string
+                        type: object
+                      type: array
+                    replacements:
+                      description: How often this step has lost the Pods that it had watched longest.
+                      format: int64
+                      type: integer
                     retriedAt:
                       description: When a failure of this revision was last cleared.
                       format: date-time
@@ -1817,6 +1990,9 @@ items:
                     since:
                       description: "When this attempt began: with the step, a retry, or the end of a pause."
                       format: date-time
+                      type: string
+                    specHash:
+                      description: Identifies the RolloutCheck's spec, as of the latest look.
                       type: string
                     stableRevision:
                       description: The revision that it is compared with.
@@ -1849,6 +2025,27 @@ items:
                       format: date-time
                       nullable: true
                       type: string
+                    traffic:
+                      description: The step's routing, if the Rollout has trafficRoutings.
+                      properties:
+                        divergedAt:
+                          description: Since when requests have flowed otherwise.
+                          format: date-time
+                          nullable: true
+                          type: string
+                        percent:
+                          description: "For Weighted: the updated Pods' share."
+                          format: int64
+                          type: integer
+                        routing:
+                          description: Even, Weighted or Matched.
+                          type: string
+                        since:
+                          description: Since when the step has had its Pods and this routing.
+                          format: date-time
+                          nullable: true
+                          type: string
+                      type: object
                     verdict:
                       description: Failed, Inconclusive, Watching, Passed or Skipped.
                       type: string
@@ -1979,6 +2176,34 @@ items:
                   type: integer
                 phase:
                   description: Initial, Healthy, Progressing, Terminating, Disabling or Disabled.
+                  type: string
+                rejected:
+                  description: >-
+                    The revision that onFailure or an abort took back, until a new template or a
+                    retry.
+                  properties:
+                    cause:
+                      default: ""
+                      description: Why it was rejected.
+                      type: string
+                    held:
+                      default: false
+                      description: Whether it has been applied again, and is kept from the Pods.
+                      type: boolean
+                    revision:
+                      default: ""
+                      description: The rejected revision.
+                      type: string
+                    since:
+                      default: "1970-01-01T00:00:00Z"
+                      description: When it was rejected.
+                      format: date-time
+                      type: string
+                  type: object
+                rejectedChangeID:
+                  description: >-
+                    The changeID that was last seen while a revision is rejected. Another one that
+                    a person writes retries it.
                   type: string
                 slackMessage:
                   description: The Slack message that is edited as the release goes on.
@@ -2577,6 +2802,23 @@ items:
                       format: date-time
                       nullable: true
                       type: string
+                    awaitsApproval:
+                      description: True if a person has yet to decide what follows the step.
+                      type: boolean
+                    baseline:
+                      description: What stands in for the stable Pods.
+                      properties:
+                        compared:
+                          description: The checks that need no stand-in any more.
+                          items:
+                            type: string
+                          type: array
+                        pods:
+                          description: Stable Pods from the release's start, whose history is used.
+                          items:
+                            type: string
+                          type: array
+                      type: object
                     checks:
                       description: Each check, in the RolloutCheck's order.
                       items:
@@ -2677,6 +2919,41 @@ items:
                       format: date-time
                       nullable: true
                       type: string
+                    readyPods:
+                      description: Up to 50 updated Pods that have been ready.
+                      items:
+                        description: An updated Pod that has been ready.
+                        properties:
+                          at:
+                            description: When it first was.
+                            format: date-time
+                            type: string
+                          name:
+                            description: Its name.
+                            type: string
+                        type: object
+                      type: array
+                    rejected:
+                      description: When Pods of rejected versions ran. No history has these times.
+                      items:
+                        description: A time in which Pods of a rejected version ran.
+                        properties:
+                          from:
+                            description: Absent if it is not known.
+                            format: date-time
+                            nullable: true
+                            type: string
+                          until:
+                            description: Absent while some still run.
+                            format: date-time
+                            nullable: true
+                            type: string
+                        type: object
+                      type: array
+                    replacements:
+                      description: How often this step has lost the Pods that it had watched longest.
+                      format: int64
+                      type: integer
                     retriedAt:
                       description: When a failure of this revision was last cleared.
                       format: date-time
@@ -2688,6 +2965,9 @@ items:
                     since:
                       description: "When this attempt began: with the step, a retry, or the end of a pause."
                       format: date-time
+                      type: string
+                    specHash:
+                      description: Identifies the RolloutCheck's spec, as of the latest look.
                       type: string
                     stableRevision:
                       description: The revision that it is compared with.
@@ -2720,6 +3000,27 @@ items:
                       format: date-time
                       nullable: true
                       type: string
+                    traffic:
+                      description: The step's routing, if the Rollout has trafficRoutings.
+                      properties:
+                        divergedAt:
+                          description: Since when requests have flowed otherwise.
+                          format: date-time
+                          nullable: true
+                          type: string
+                        percent:
+                          description: "For Weighted: the updated Pods' share."
+                          format: int64
+                          type: integer
+                        routing:
+                          description: Even, Weighted or Matched.
+                          type: string
+                        since:
+                          description: Since when the step has had its Pods and this routing.
+                          format: date-time
+                          nullable: true
+                          type: string
+                      type: object
                     verdict:
                       description: Failed, Inconclusive, Watching, Passed or Skipped.
                       type: string
@@ -2843,6 +3144,34 @@ items:
                   type: integer
                 phase:
                   description: Initial, Healthy, Progressing, Terminating, Disabling or Disabled.
+                  type: string
+                rejected:
+                  description: >-
+                    The revision that onFailure or an abort took back, until a new template or a
+                    retry.
+                  properties:
+                    cause:
+                      default: ""
+                      description: Why it was rejected.
+                      type: string
+                    held:
+                      default: false
+                      description: Whether it has been applied again, and is kept from the Pods.
+                      type: boolean
+                    revision:
+                      default: ""
+                      description: The rejected revision.
+                      type: string
+                    since:
+                      default: "1970-01-01T00:00:00Z"
+                      description: When it was rejected.
+                      format: date-time
+                      type: string
+                  type: object
+                rejectedChangeID:
+                  description: >-
+                    The changeID that was last seen while a revision is rejected. Another one that
+                    a person writes retries it.
                   type: string
                 slackMessage:
                   description: The Slack message that is edited as the release goes on.
@@ -3890,12 +4219,17 @@ items:
                 checks:
                   description: From 1 to 10 checks. The worst verdict among them is the step's.
                   items:
-                    description: One query or URL.
+                    description: One preset, query or URL.
                     properties:
                       dividedBy:
                         description: A denominator for the query. A missing numerator then counts as zero.
                         maxLength: 8192
                         type: string
+                      followsLoad:
+                        description: >-
+                          Whether the value grows with a Pod's requests, as CPU does. By default that is
+                          read from the query.
+                        type: boolean
                       max:
                         description: >-
                           A fixed upper limit instead of the comparison. Three breaches in ten samples
@@ -3909,18 +4243,52 @@ items:
                       name:
                         description: A DNS label that no other check here has.
                         type: string
+                      namespaceLabel:
+                        description: Replaces the spec's namespaceLabel for this check.
+                        maxLength: 8192
+                        type: string
                       onNoData:
                         description: "What too few samples mean: Hold (the default) waits for more, and Skip lets the step end."
                         enum:
                         - Hold
                         - Skip
                         type: string
+                      podLabel:
+                        description: Replaces the spec's podLabel for this check.
+                        maxLength: 8192
+                        type: string
+                      preset:
+                        description: "Instead of a query: a built-in one, with its own rule unless the check has a tolerance, max or min."
+                        enum:
+                        - cpu
+                        - memory
+                        - restarts
+                        - otel-errors
+                        - otel-latency
+                        - otel-throughput
+                        - istio-errors
+                        - istio-latency
+                        - istio-throughput
+                        - linkerd-errors
+                        - linkerd-latency
+                        - linkerd-throughput
+                        type: string
                       query:
                         description: |-
                           PromQL with one series for each Pod. $pods stands for the matchers of the namespace and the Pods;
-                          $namespace, $name and $revision describe the workload. Without $pods: one series, and max or min.
+                          $namespace, $name, $revision, $podRevision and $cluster describe the workload. Without $pods: one
+                          series, and max or min.
                         maxLength: 8192
                         type: string
+                      steps:
+                        description: |-
+                          The steps that it applies to, by default all: a Rollout's indexes from 1, or a StatefulsetRollout's
+                          percents.
+                        items:
+                          format: int32
+                          minimum: 1
+                          type: integer
+                        type: array
                       tolerance:
                         description: The same as an amount in the metric's unit, which error ratios need.
                         minimum: 0
@@ -3963,6 +4331,11 @@ items:
                   description: The metrics' label for a Pod's name, by default pod.
                   maxLength: 8192
                   type: string
+                rangeSeconds:
+                  description: The range of the presets' rates, by default 120. It must hold two scrapes.
+                  format: int32
+                  minimum: 1
+                  type: integer
                 warmUpSeconds:
                   description: >-
                     Ignored time after a Pod becomes ready, by default 60. Sluice adds the query's
