@@ -285,11 +285,12 @@ async fn a_failure_holds_no_rollback_that_drops_the_check(kind: &str) {
 
 #[tokio::test]
 async fn a_cluster_that_drops_or_refuses_a_field_of_the_check_is_named() {
+    type Answer = fn() -> Interference;
     let (kind, rig) = ("Deployment", Rig::start(&["a"]).await);
     let cluster = rig.cluster("a");
     rig.install(plain(kind, "v1", &["a"])).await;
     let launch = edited(checked(kind, "v2", &["a"], ""), "max: 5", "max: 5, steps: [100]");
-    let older: [(fn() -> Interference, &str); 2] = [
+    let older: [(Answer, &str); 2] = [
         (|| Interference::Refuse(StatusCode::UNPROCESSABLE_ENTITY), "a refuses the RolloutCheck"),
         (|| Interference::Mutate("\"steps\"", "\"unknown\""), "in a is too old for steps"),
     ];

@@ -100,7 +100,11 @@ async fn stays_back(app: &mut App) -> Outcome {
 }
 
 /// Plays each case on a cluster of its own. The tools take turns.
-fn play(cases: Vec<Case>, tools: &[Tool], story: impl AsyncFn(&mut Cluster, &mut App) -> Outcome) {
+fn play(
+    cases: Vec<Case>,
+    tools: &[Tool],
+    story: impl AsyncFn(&mut Cluster, &mut App) -> Outcome + Copy,
+) {
     let mut failures = Vec::new();
     for ((name, shape), tool) in cases.into_iter().zip(tools.iter().cycle()) {
         let outcome = in_virtual_time(async {
