@@ -147,10 +147,10 @@ mod tests {
         for result in
             ["ignored", "ignored, flaky", "ignored, needs a control plane", "ignored, needs a GPU"]
         {
-            let error = one("crates/api/src/lib.rs", result).unwrap_err().to_string();
+            let error = one("crates/resources/src/lib.rs", result).unwrap_err().to_string();
             assert_eq!(
                 error,
-                format!("no stage would run a::b of crates/api/src/lib.rs: {result}")
+                format!("no stage would run a::b of crates/resources/src/lib.rs: {result}")
             );
         }
     }

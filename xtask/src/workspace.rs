@@ -136,7 +136,7 @@ mod tests {
             "workspace_root": "/home/me/sluice",
             "packages": [{
                 "name": "api",
-                "manifest_path": "/home/me/sluice/crates/api/Cargo.toml",
+                "manifest_path": "/home/me/sluice/crates/resources/Cargo.toml",
                 "dependencies": [
                     {"name": "engine", "kind": null},
                     {"name": "serde-saphyr", "kind": "dev"},
@@ -148,7 +148,7 @@ mod tests {
         assert_eq!(
             members["api"],
             Member {
-                folder: "crates/api".to_owned(),
+                folder: "crates/resources".to_owned(),
                 uses: ["cc", "engine"].map(str::to_owned).into(),
                 tests_use: ["serde-saphyr"].map(str::to_owned).into(),
             }

@@ -1,10 +1,10 @@
 //! A stage's `check`, and what a release does with its verdicts. Doc comments on fields become the
 //! descriptions in the JSON Schema.
 
-use api::checks::{FIELDS, OnNoData, RolloutCheckSpec, Worse, preset_names};
-use api::{Finding, Severity};
 use engine::analysis::{Forecast, Spec, StepShape, forecast};
 use engine::quantity::IntOrPercent;
+use resources::checks::{FIELDS, OnNoData, RolloutCheckSpec, Worse, preset_names};
+use resources::{Finding, Severity};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Number, Value, json};

@@ -20,7 +20,7 @@ mod suggest;
 #[cfg(test)]
 mod tests;
 
-use api::{ParseError, locate};
+use resources::{ParseError, locate};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -107,7 +107,7 @@ fn document(text: &str) -> Result<Value, BedrockError> {
         message: message.to_owned(),
         remedy: remedy.to_owned(),
     };
-    match api::parse(text).map(<[Value; 1]>::try_from) {
+    match resources::parse(text).map(<[Value; 1]>::try_from) {
         Ok(Ok([document])) => Ok(document),
         Ok(Err(documents)) if documents.len() > 1 => {
             let (line, _) = locate::objects(text).get(1).map_or((1, 1), |second| second.find(""));

@@ -1,7 +1,7 @@
 //! Takes credentials out of a git origin. CI systems put a token into the remote's URL, and the
 //! origin ends up in annotations.
 
-use api::bedrock::GIT_ORIGIN;
+use resources::statefulset_rollout::GIT_ORIGIN;
 use serde_json::Value;
 
 /// The origin without password, token and query. The user of an SSH address stays.

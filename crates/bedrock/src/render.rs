@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use api::bedrock::{GIT_BRANCH, GIT_COMMIT, GIT_ORIGIN, VersionLeakPolicy};
-use api::checks::{self, CHECK_ANNOTATION};
-use api::slack;
-use api::update_rules::{UPDATE_BY, UPDATE_LAST};
+use resources::checks::{self, CHECK_ANNOTATION};
+use resources::slack;
+use resources::statefulset_rollout::{GIT_BRANCH, GIT_COMMIT, GIT_ORIGIN, VersionLeakPolicy};
+use resources::update_rules::{UPDATE_BY, UPDATE_LAST};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 

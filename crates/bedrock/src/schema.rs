@@ -19,7 +19,7 @@ pub fn schema() -> &'static Value {
         let mut patch = pod_schema().clone();
         loosen(&mut patch, Place::Pod);
         schema["definitions"] = json!({POD_SPEC_PATCH: patch});
-        schema["examples"] = json!(api::parse(SAMPLE).expect("the sample is YAML"));
+        schema["examples"] = json!(resources::parse(SAMPLE).expect("the sample is YAML"));
         schema
     });
     &SCHEMA

@@ -4,11 +4,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::batches::IntOrString;
-use api::bedrock::{NotifyLevel, VersionLeakPolicy};
-use api::update_rules::{UPDATE_BY, UPDATE_LAST};
 use engine::quantity::IntOrPercent;
 use k8s_openapi::api::core::v1 as core;
+use resources::rollout::IntOrString;
+use resources::statefulset_rollout::{NotifyLevel, VersionLeakPolicy};
+use resources::update_rules::{UPDATE_BY, UPDATE_LAST};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

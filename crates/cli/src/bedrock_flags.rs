@@ -93,7 +93,7 @@ impl BedrockFlags {
         let why = match (found.as_slice(), files) {
             ([], _) if !self.is_given() => return Ok(None),
             // Its syntax error says more than that it was not recognized.
-            ([], [file]) if api::parse(&file.1).is_err() => return Ok(Some(file)),
+            ([], [file]) if resources::parse(&file.1).is_err() => return Ok(Some(file)),
             ([], _) => {
                 "the files have no bedrock.yaml, which flags such as --stage are for".to_owned()
             }

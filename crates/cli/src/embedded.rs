@@ -124,7 +124,7 @@ impl Embedded {
 fn kubeconfig(url: &str, identity: &tls::Identity) -> String {
     let encoded = |text: &str| base64::engine::general_purpose::STANDARD.encode(text);
     let authority = encoded(&identity.certificate);
-    api::to_yaml(&json!({
+    resources::to_yaml(&json!({
         "apiVersion": "v1",
         "kind": "Config",
         "current-context": CONTEXT,

@@ -110,7 +110,7 @@ impl Out {
                 let json = serde_json::to_string(value).map_err(io::Error::other)?;
                 self.line(&json)
             }
-            Format::Yaml => self.text(&format!("---\n{}", api::to_yaml(value))),
+            Format::Yaml => self.text(&format!("---\n{}", resources::to_yaml(value))),
             Format::Text | Format::Wide => Ok(()),
         }
     }
@@ -127,7 +127,7 @@ impl Out {
                 let json = serde_json::to_string_pretty(value).map_err(io::Error::other)?;
                 self.line(&json)
             }
-            Format::Yaml => self.text(&api::to_yaml(value)),
+            Format::Yaml => self.text(&resources::to_yaml(value)),
             Format::Text | Format::Wide => {
                 let text = text(self.paint);
                 self.text(&text)

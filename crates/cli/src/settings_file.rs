@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use api::{ParseError, locate};
+use resources::{ParseError, locate};
 use serde::de::DeserializeOwned;
 
 /// The settings, or what is wrong with the file.
@@ -12,7 +12,7 @@ pub(crate) fn read<T: DeserializeOwned>(path: &Path) -> Result<T, String> {
 
 fn parse<T: DeserializeOwned>(text: &str) -> Result<T, String> {
     // Straight into the type, so that `groups: 1234` is the text that the field asks for.
-    serde_saphyr::from_str(text).map_err(|error| match api::parse(text) {
+    serde_saphyr::from_str(text).map_err(|error| match resources::parse(text) {
         Err(cause @ (ParseError::Malformed { .. } | ParseError::Refused(_))) => cause.to_string(),
         Ok(documents) if documents.len() > 1 => {
             let (line, _) = locate::objects(text).get(1).map_or((1, 1), |second| second.find(""));

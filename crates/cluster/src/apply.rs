@@ -7,11 +7,11 @@
 //! keep theirs, and fields that the rollout drops are removed. It carries the observed UID, so it
 //! fails if the set was deleted or recreated meanwhile.
 
-use api::bedrock::replicas::REPLICAS_MANAGER;
-use api::bedrock::{self, Desired};
 use engine::world::{ApplyRefused, Strategy, Uid};
 use http::Method;
 use kube::Client;
+use resources::statefulset_rollout::replicas::REPLICAS_MANAGER;
+use resources::statefulset_rollout::{self, Desired};
 use serde_json::{Value, json};
 
 use crate::error::Error;
@@ -74,10 +74,10 @@ async fn give_up_replicas(
         Err(Error::Gone { .. }) => return None,
         Err(error) => return Some(ApplyResult::Failed(error)),
     };
-    if !bedrock::owns_replicas(&live["metadata"]["managedFields"], FIELD_MANAGER) {
+    if !statefulset_rollout::owns_replicas(&live["metadata"]["managedFields"], FIELD_MANAGER) {
         return None;
     }
-    let document = bedrock::hand_over_replicas(desired, &live)?;
+    let document = statefulset_rollout::hand_over_replicas(desired, &live)?;
     let query = format!("?fieldManager={REPLICAS_MANAGER}&force=true");
     match patch(client, observed, "apply", &query, Content::Apply, &document).await {
         ApplyResult::Done { .. } => None,
@@ -93,7 +93,7 @@ async fn name_immutable(
     mut refused: ApplyRefused,
 ) -> ApplyRefused {
     let Ok(live) = read(client, observed).await else { return refused };
-    for finding in bedrock::immutable_changes(&live, desired.document()) {
+    for finding in statefulset_rollout::immutable_changes(&live, desired.document()) {
         refused.message = format!("{}; {} {}", refused.message, finding.path, finding.message);
     }
     refused
@@ -122,7 +122,7 @@ pub(crate) async fn set_strategy(
     if let Some(workload) = &observed.world.workload {
         metadata["uid"] = json!(workload.uid.0);
     }
-    let body = json!({ "metadata": metadata, "spec": { "updateStrategy": bedrock::update_strategy(strategy) } });
+    let body = json!({ "metadata": metadata, "spec": { "updateStrategy": statefulset_rollout::update_strategy(strategy) } });
     let query = format!("?fieldManager={FIELD_MANAGER}");
     patch(client, observed, "patch", &query, Content::MergePatch, &body).await
 }

@@ -5,13 +5,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use api::batches::{BatchRelease, Rollout};
-use api::bedrock::StatefulsetRollout;
 use engine::action::Victim;
 use engine::world::Uid;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use kube::Client;
+use resources::rollout::{BatchRelease, Rollout};
+use resources::statefulset_rollout::StatefulsetRollout;
 
 use crate::cached::labels::LabelPool;
 use crate::cached::meta::Meta;
@@ -414,7 +414,7 @@ impl Stores {
     pub(crate) fn status_of_owner(
         &self,
         release: &Resource<BatchRelease>,
-    ) -> Option<&api::batches::RolloutStatus> {
+    ) -> Option<&resources::rollout::RolloutStatus> {
         let written = self.written.rollouts.newer_than(&self.cached_owner_of(release)?.meta);
         written.map(|it| &it.status).or(self.owner_of(release)?.status.as_ref())
     }

@@ -10,10 +10,10 @@ use std::fmt;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use api::StoredNotice;
 use engine::world::Uid;
 use http::Method;
 use jiff::{SignedDuration, Timestamp};
+use resources::StoredNotice;
 use serde_json::{Value, json};
 
 use crate::act::ApiClient;
@@ -216,7 +216,7 @@ impl Events {
 
 /// A deterministic name, so that a retry creates no duplicate and runs are reproducible.
 fn event_name(rollout: &str, uid: &Uid, event: &Event, now: Timestamp) -> String {
-    let hash = api::canonical::fingerprint(&json!([
+    let hash = resources::canonical::fingerprint(&json!([
         uid.0,
         event.reason,
         event.action,

@@ -5,15 +5,15 @@
 
 use std::collections::BTreeSet;
 
-use api::batches::Rollout;
-use api::batches::engine::rollout::engine_rollout_status;
-use api::batches::names::IN_PROGRESSING;
-use api::bedrock::{StatefulsetRollout, engine_status};
 use engine::account::PodState;
 use engine::front::rollout::{self, ConditionKind, StepState};
 use engine::front::statefulset_rollout::{self, Phase};
 use engine::group::{Activity, Group, Member};
 use engine::reason::Reason;
+use resources::rollout::Rollout;
+use resources::rollout::engine::rollout::engine_rollout_status;
+use resources::rollout::names::IN_PROGRESSING;
+use resources::statefulset_rollout::{StatefulsetRollout, engine_status};
 
 use crate::cached::{Resource, Served};
 use crate::caches::{Stores, Trigger};

@@ -8,11 +8,11 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use api::batches::names::KRUISE_LEASE;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use jiff::{SignedDuration, Timestamp};
 use kube::Client;
+use resources::rollout::names::KRUISE_LEASE;
 use serde::Deserialize;
 use serde_json::Value;
 use tracing::{info, warn};

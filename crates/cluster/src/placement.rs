@@ -4,11 +4,11 @@
 
 use std::collections::BTreeMap;
 
-use api::batches::BatchReleaseStatus;
-use api::update_rules::{InvalidRule, UpdateRules};
 use engine::group::Group;
 use engine::order::{self, DomainRecord, NodeAccess, Placement};
 use engine::world::{NodeState, Uid};
+use resources::rollout::BatchReleaseStatus;
+use resources::update_rules::{InvalidRule, UpdateRules};
 
 use crate::cached::labels::Labels;
 use crate::cached::{CachedBudget, CachedPod};

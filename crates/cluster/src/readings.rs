@@ -8,10 +8,10 @@ mod slack;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::bedrock::{Callback, StatefulsetRollout, StatefulsetRolloutStatus};
 use consul::ServiceKey;
 use engine::world::Uid;
 use jiff::Timestamp;
+use resources::statefulset_rollout::{Callback, StatefulsetRollout, StatefulsetRolloutStatus};
 
 use crate::cached::Resource;
 use crate::caches::Stores;
@@ -33,7 +33,7 @@ pub(crate) struct Readings {
     services: BTreeMap<ServiceKey, ServiceReading>,
     callbacks: BTreeMap<Uid, Vec<Callback>>,
     slack: BTreeMap<Uid, SlackReceipt>,
-    looks: BTreeMap<Uid, engine::gate::Reading>,
+    looks: BTreeMap<Uid, engine::checks::Reading>,
 }
 
 impl Stores {

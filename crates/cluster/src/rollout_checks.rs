@@ -91,7 +91,7 @@ impl Caches {
             Front::Rollout => &stores.rollouts.get(&subject.key)?.meta,
             Front::BatchRelease => return None,
         };
-        meta.annotations.get(api::checks::CLUSTER_ANNOTATION).cloned()
+        meta.annotations.get(resources::checks::CLUSTER_ANNOTATION).cloned()
     }
 
     /// Watches the RolloutChecks whenever a rollout has the annotation. Runs until dropped.

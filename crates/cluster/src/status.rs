@@ -6,14 +6,14 @@
 //! We use PUT rather than PATCH: the conflict keeps a second leader from acting, and stale fields
 //! get removed. The API server ignores everything but the status.
 
-use api::StoredNotice;
-use api::batches::engine::rollout::rollout_status;
-use api::batches::{BatchRelease, Rollout, release_status};
-use api::bedrock::{self, StatefulsetRollout};
 use engine::front::statefulset_rollout;
 use engine::front::{batch_release, rollout};
 use engine::world::Uid;
 use http::Method;
+use resources::StoredNotice;
+use resources::rollout::engine::rollout::rollout_status;
+use resources::rollout::{BatchRelease, Rollout, release_status};
+use resources::statefulset_rollout::{self, StatefulsetRollout};
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -47,10 +47,10 @@ pub async fn statefulset_rollout(
         spec: &observed.rollout.spec,
         has_check: status.check.is_some(),
     };
-    let mut status = bedrock::status(status, &observed.rollout);
+    let mut status = statefulset_rollout::status(status, &observed.rollout);
     status.notices = notices.to_vec();
     if observed.world.settings.callback_configured {
-        bedrock::queue_callback(&mut status, &observed.rollout);
+        statefulset_rollout::queue_callback(&mut status, &observed.rollout);
     }
     status.record_slack(observed.slack.clone().map(|it| it.message));
     let version = put::<StatefulsetRollout>(api_client, caches, target, status).await?;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use api::batches::{BatchRelease, Rollout};
-use api::bedrock::StatefulsetRollout;
+use resources::rollout::{BatchRelease, Rollout};
+use resources::statefulset_rollout::StatefulsetRollout;
 use serde_json::Value;
 
 use crate::cached::meta::{Meta, Owner};

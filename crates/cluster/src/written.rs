@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use api::batches::{BatchReleaseStatus, RolloutStatus};
-use api::bedrock::StatefulsetRolloutStatus;
 use engine::world::Uid;
+use resources::rollout::{BatchReleaseStatus, RolloutStatus};
+use resources::statefulset_rollout::StatefulsetRolloutStatus;
 
 use crate::cached::meta::Meta;
 use crate::key::Key;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use cluster::Subject;
 use cluster::observe::checks::Wanted;
 use engine::analysis::{Answer, Pod, Spec, Step, Variables, judge, needs_answer};
-use engine::gate::{Reading, Watch};
+use engine::checks::{Reading, Watch};
 use futures::FutureExt;
 use futures::stream::{FuturesUnordered, StreamExt};
 use jiff::Timestamp;

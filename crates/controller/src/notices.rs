@@ -6,10 +6,10 @@
 
 use std::time::Duration;
 
-use api::StoredNotice;
 use cluster::events::is_named_for;
 use cluster::{Event, Regarding, Subject};
 use engine::world::Uid;
+use resources::StoredNotice;
 
 use crate::outbox::{Outbox, Ticket};
 

@@ -3,11 +3,11 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use api::StoredNotice;
 use cluster::backoff::Backoff;
 use cluster::{Clock, Event, Events, Regarding};
 use engine::world::Uid;
 use jiff::SignedDuration;
+use resources::StoredNotice;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep_until};
 use tracing::debug;

@@ -1,8 +1,8 @@
 //! Builds the loop and the webhook of one operator, for the real process and for a rehearsal alike.
 
-use api::batches::ValidationOptions;
 use cluster::{Clock, Leadership};
 use kube::Client;
+use resources::rollout::ValidationOptions;
 use tokio::sync::watch;
 
 use crate::admission::Webhook;

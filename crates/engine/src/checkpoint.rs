@@ -4,7 +4,7 @@
 use jiff::Timestamp;
 
 use crate::analysis::Reason;
-use crate::gate::{CheckStatus, Past};
+use crate::checks::{CheckStatus, Past};
 use crate::history::ReleaseHistory;
 
 /// What a rollout needs to go on after it has lost its status.

@@ -28,7 +28,7 @@ pub mod discovery;
 pub mod analysis;
 pub mod history;
 pub mod checkpoint;
-pub mod gate;
+pub mod checks;
 pub mod rollback;
 pub mod rejection;
 pub mod traffic;

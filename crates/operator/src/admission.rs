@@ -191,7 +191,7 @@ mod tests {
                 clock,
             };
             let stage = Self { maintainer, user: Client::new(cluster.router(), "default"), asked };
-            for crd in api::crds() {
+            for crd in resources::crds() {
                 stage.send("POST", DEFINITIONS, &json!(crd)).await;
             }
             stage

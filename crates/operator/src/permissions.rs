@@ -8,8 +8,8 @@
 //! that, so they are not listed.
 
 use crate::{certificates, registration};
-use api::batches::names::KRUISE_LEASE;
 use cluster::elector;
+use resources::rollout::names::KRUISE_LEASE;
 use serde_json::{Value, json};
 
 /// Verbs on one resource.

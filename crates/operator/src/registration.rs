@@ -2,7 +2,6 @@
 //! conversion for the CRDs that have two versions.
 
 use crate::Error;
-use api::batches::CONVERT_PATH;
 use controller::admission::hooks;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::admissionregistration::v1::{
@@ -13,6 +12,7 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomRe
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::Resource;
 use kube::api::{Api, Patch, PatchParams};
+use resources::rollout::CONVERT_PATH;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -265,7 +265,7 @@ mod tests {
 
     #[test]
     fn the_converted_resources_match_the_crds() {
-        let converted: Vec<String> = api::crds()
+        let converted: Vec<String> = resources::crds()
             .into_iter()
             .filter(|crd| crd.spec.conversion.is_some())
             .filter_map(|crd| crd.metadata.name)

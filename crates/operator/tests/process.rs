@@ -48,7 +48,7 @@ async fn serve(address: SocketAddr) -> Client {
 
 async fn install(client: &Client) {
     let all: Api<CustomResourceDefinition> = Api::all(client.clone());
-    for crd in api::crds() {
+    for crd in resources::crds() {
         all.create(&PostParams::default(), &crd).await.unwrap();
     }
 }

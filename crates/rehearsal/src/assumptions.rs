@@ -1,8 +1,8 @@
 //! What a report rests on, in sentences.
 
-use api::checks::CHECK_ANNOTATION;
-use api::update_rules::{UPDATE_BY, UPDATE_LAST, UpdateRules};
 use cluster::Front;
+use resources::checks::CHECK_ANNOTATION;
+use resources::update_rules::{UPDATE_BY, UPDATE_LAST, UpdateRules};
 
 use crate::pods::{StartUp, is_broken, signed};
 use crate::report::{Release, Time};

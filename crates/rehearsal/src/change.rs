@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use api::batches::names::{CONTROLLER_REVISION_HASH, POD_TEMPLATE_HASH};
-use api::update_rules::ANNOTATIONS;
 use cluster::workload::template_differs;
 use cluster::{Front, rollback};
+use resources::rollout::names::{CONTROLLER_REVISION_HASH, POD_TEMPLATE_HASH};
+use resources::update_rules::ANNOTATIONS;
 use serde_json::{Value, json};
 use simcluster::behaviour::View;
 use simcluster::object::{self, CONTROLLER_REVISIONS, PODS, REPLICASETS};

@@ -4,7 +4,6 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::batches::ValidationOptions;
 use axum::Router;
 use cluster::{Clock, Durations, Elector, Leadership};
 use controller::admission::{Webhook, hooks};
@@ -12,6 +11,7 @@ use controller::{Controller, ControllerSettings, Integrations, LeaseLost, Wiring
 use futures::FutureExt;
 use jiff::Timestamp;
 use kube::Client;
+use resources::rollout::ValidationOptions;
 use serde::Serialize;
 use serde_json::{Value, json};
 use simcluster::cluster::{Options, SimCluster};
@@ -81,7 +81,7 @@ impl Harness {
 
     async fn install(&self) {
         let client = self.client();
-        for crd in api::crds() {
+        for crd in resources::crds() {
             let crd = serde_json::to_value(&crd).expect("a CRD is JSON");
             send(&client, "POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", &crd)
                 .await

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use api::batches::names::GROUP;
 use cluster::cached::CachedBudget;
 use cluster::{Front, Kind};
+use resources::rollout::names::GROUP;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use verbs::facts::kind;
@@ -55,7 +55,7 @@ impl Manifest {
             object["apiVersion"] = "gateway.networking.k8s.io/v1".into();
         }
         if front(&object) == Some(Front::Rollout)
-            && let Ok(stored) = api::batches::to_stored(&object)
+            && let Ok(stored) = resources::rollout::to_stored(&object)
         {
             object = stored;
         }

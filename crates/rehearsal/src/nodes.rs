@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use api::update_rules::UpdateRules;
+use resources::update_rules::UpdateRules;
 use serde_json::{Value, json};
 use simcluster::behaviour::affinity::asks_for;
 use simcluster::behaviour::node::LOST;

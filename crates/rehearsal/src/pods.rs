@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use api::batches::names::{CONTROLLER_REVISION_HASH, POD_TEMPLATE_HASH};
 use jiff::{SignedDuration, Timestamp};
+use resources::rollout::names::{CONTROLLER_REVISION_HASH, POD_TEMPLATE_HASH};
 use simcluster::behaviour::kruise::in_place;
 use simcluster::behaviour::kubelet::script::Script;
 use simcluster::behaviour::{pod, select};

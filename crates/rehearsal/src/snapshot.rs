@@ -101,7 +101,7 @@ impl Copy<'_> {
         let words = format!("{} in {namespace}", path.rsplit('/').next().unwrap_or_default());
         if selector.is_some() {
             path += "?labelSelector=";
-            path += &escaped(&api::bedrock::convert::selector(selector));
+            path += &escaped(&resources::statefulset_rollout::convert::selector(selector));
         }
         let (mut items, _) = self.session.list_first(&path, &words, MAX_PODS as usize + 1).await?;
         for item in &mut items {

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::checks::CHECK_ANNOTATION;
 use cluster::{Front, Leadership};
 use controller::ControllerSettings;
 use jiff::{SignedDuration, Timestamp};
 use kube::Client;
+use resources::checks::CHECK_ANNOTATION;
 use serde_json::{Value, json};
 use simcluster::behaviour::{View, pod};
 use simcluster::driver::Thrift;

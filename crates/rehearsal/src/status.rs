@@ -1,13 +1,13 @@
 //! What the rollout's status says, in the same terms for both resources. `sluice status` reads it with
 //! the same functions.
 
-use api::batches::Rollout;
-use api::bedrock::StatefulsetRollout;
-use api::group::GroupStatus;
-use api::progress::{RolloutProgress, StatefulsetRolloutProgress};
 use engine::front::{rollout, statefulset_rollout};
 use engine::reason::Reason;
 use jiff::{SignedDuration, Timestamp};
+use resources::group::GroupStatus;
+use resources::progress::{RolloutProgress, StatefulsetRolloutProgress};
+use resources::rollout::Rollout;
+use resources::statefulset_rollout::StatefulsetRollout;
 use serde_json::Value;
 use verbs::VerbError;
 use verbs::facts::decoded;

@@ -1,9 +1,9 @@
 //! What the timeline says of traffic.
 
-use api::batches::Rollout;
-use api::batches::traffic::{Share, TrafficWarning};
-use api::progress::RolloutProgress;
 use engine::reason::Reason;
+use resources::progress::RolloutProgress;
+use resources::rollout::Rollout;
+use resources::rollout::traffic::{Share, TrafficWarning};
 
 /// The traffic at one moment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -19,7 +19,7 @@ pub fn sha256_hex(bytes: &[u8]) -> String {
 
 /// Twelve hex digits that identify a JSON value.
 pub(crate) fn short_hash(value: &serde_json::Value) -> String {
-    sha256_hex(api::canonical::canonical(value).as_bytes())[..12].to_owned()
+    sha256_hex(resources::canonical::canonical(value).as_bytes())[..12].to_owned()
 }
 
 pub fn hex(bytes: &[u8]) -> String {

@@ -1,13 +1,13 @@
 //! Classifies rollouts of all resources by whether they need a person.
 
-use api::batches::names::PAUSED;
-use api::batches::{BatchRelease, Rollout};
-use api::bedrock::StatefulsetRollout;
-use api::progress::{BatchReleaseProgress, RolloutProgress, StatefulsetRolloutProgress};
 use engine::explain::PodProblem;
 use engine::front::{batch_release, rollout, statefulset_rollout};
 use jiff::Timestamp;
 use kube::ResourceExt;
+use resources::progress::{BatchReleaseProgress, RolloutProgress, StatefulsetRolloutProgress};
+use resources::rollout::names::PAUSED;
+use resources::rollout::{BatchRelease, Rollout};
+use resources::statefulset_rollout::StatefulsetRollout;
 use serde::Serialize;
 
 use crate::group;

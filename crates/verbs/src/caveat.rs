@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use api::batches::Rollout;
-use api::progress::RolloutProgress;
-use api::update_rules::{GROUP, UPDATE_BY, UPDATE_LAST, UpdateRules};
 use cluster::scheduling::{self, CachedNode};
 use engine::front::rollout::ACCEPT_LOST_NODES;
 use engine::quantity::IntOrPercent;
 use engine::reason::Reason;
+use resources::progress::RolloutProgress;
+use resources::rollout::Rollout;
+use resources::update_rules::{GROUP, UPDATE_BY, UPDATE_LAST, UpdateRules};
 use serde::Deserialize;
 use serde_json::Value;
 

@@ -1,9 +1,9 @@
 //! Resolves a name to a rollout: by kind and name, by name alone, or by the workload that it manages.
 
-use api::batches::{Rollout, WorkloadRef};
-use api::progress::{RolloutProgress, StatefulsetRolloutProgress, Stranded};
 use cluster::Front;
 use futures::join;
+use resources::progress::{RolloutProgress, StatefulsetRolloutProgress, Stranded};
+use resources::rollout::{Rollout, WorkloadRef};
 use serde_json::Value;
 
 use crate::commands::Commands;
@@ -186,7 +186,8 @@ async fn by_workload(
     }
     if kind == cluster::Kind::StatefulSet {
         for raw in all(session, Front::StatefulsetRollout, Some(namespace)).await? {
-            let rollout: api::bedrock::StatefulsetRollout = decoded(&raw, "statefulsetrollout")?;
+            let rollout: resources::statefulset_rollout::StatefulsetRollout =
+                decoded(&raw, "statefulsetrollout")?;
             let own = rollout.metadata.name.as_deref().unwrap_or_default();
             if rollout.spec.statefulset.name().unwrap_or(own) == name {
                 rollouts.push(FoundRollout::new(Front::StatefulsetRollout, session, raw));

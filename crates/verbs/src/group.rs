@@ -1,11 +1,11 @@
 //! The rollouts that share a `sluice.dev/group`.
 
-use api::group::GroupStatus;
-use api::progress::RolloutProgress;
-use api::update_rules::GROUP;
 use cluster::Front;
 use engine::front::rollout::ConditionKind;
 use engine::reason::Reason;
+use resources::group::GroupStatus;
+use resources::progress::RolloutProgress;
+use resources::update_rules::GROUP;
 use serde::Deserialize;
 use serde_json::Value;
 

@@ -1,9 +1,9 @@
 //! The revisions of a rollout's workload, and the recorded releases of a Rollout.
 
-use api::batches::RolloutHistory;
-use api::batches::names::ROLLOUT_NAME;
 use cluster::Front;
 use jiff::Timestamp;
+use resources::rollout::RolloutHistory;
+use resources::rollout::names::ROLLOUT_NAME;
 use serde::Serialize;
 
 use crate::facts::revision::Revision;
@@ -128,7 +128,7 @@ async fn releases(session: &Session, found: &FoundRollout) -> Result<Vec<Release
         releases.push(ReleaseEntry {
             name: history.metadata.name.unwrap_or_default(),
             rollout_id: history.spec.rollout.map(|it| it.rollout_id).unwrap_or_default(),
-            version: api::bedrock::pod_version(&template["template"]).version,
+            version: resources::statefulset_rollout::pod_version(&template["template"]).version,
             phase: status.phase,
             steps: status.canary_steps.iter().map(|step| step.pods.len()).collect(),
             created: history.metadata.creation_timestamp.map(|time| time.0),

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use api::batches::names::{ABORTED, CONTROL_INFO, IN_PROGRESSING};
-use api::batches::{BatchRelease, Rollout, WorkloadRef};
-use api::bedrock::{StatefulsetRollout, pod_version};
 use cluster::{Front, Kind};
 use futures::join;
 use jiff::Timestamp;
+use resources::rollout::names::{ABORTED, CONTROL_INFO, IN_PROGRESSING};
+use resources::rollout::{BatchRelease, Rollout, WorkloadRef};
+use resources::statefulset_rollout::{StatefulsetRollout, pod_version};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 

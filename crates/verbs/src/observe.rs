@@ -1,13 +1,13 @@
 //! One poll of a rollout, for callers that wait.
 
-use api::batches::{BatchRelease, Rollout, WorkloadRef};
-use api::progress::RolloutProgress;
 use cluster::observe::batch_release::progress_deadline;
 use cluster::{Front, Kind};
 use engine::front::rollout::ConditionKind;
 use engine::front::statefulset_rollout::Phase;
 use engine::health;
 use engine::world::Pod;
+use resources::progress::RolloutProgress;
+use resources::rollout::{BatchRelease, Rollout, WorkloadRef};
 
 use crate::facts::workload::WorkloadFacts;
 use crate::facts::{decoded, kind};

@@ -13,11 +13,11 @@
 
 use std::collections::BTreeMap;
 
-use api::batches::names::PAUSED;
 use cluster::ownership::{self, COMMAND_MANAGER};
 use cluster::{Kind, rollback};
 use engine::rejection::Rejection;
 use jiff::Timestamp;
+use resources::rollout::names::PAUSED;
 use serde_json::{Value, json};
 
 use crate::error::Failed;
@@ -171,7 +171,7 @@ fn status(found: &FoundRollout, canary: &Value) -> PatchRequest {
     let body = json!({
         // What has gone on since is not approved unseen.
         "metadata": {"resourceVersion": found.version()},
-        "status": {api::batches::release_field(&found.raw["status"]): canary},
+        "status": {resources::rollout::release_field(&found.raw["status"]): canary},
     });
     PatchRequest {
         format: PatchFormat::Merge,

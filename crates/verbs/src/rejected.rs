@@ -1,9 +1,9 @@
 //! The revision that `onFailure` or an abort took back, as a rollout's status shows it.
 
-use api::rejection::RejectedStatus;
 use cluster::rollback::rejected;
 use cluster::workload::template_fingerprint;
 use engine::rejection::Rejection;
+use resources::rejection::RejectedStatus;
 use serde::Deserialize;
 use serde_json::Value;
 

@@ -9,7 +9,11 @@ pub fn word(front: Front) -> &'static str {
 
 /// The path of a namespace's RolloutChecks.
 pub fn rollout_checks(namespace: &str) -> String {
-    format!("/apis/{}/namespaces/{namespace}/{}", api::checks::API_VERSION, api::checks::PLURAL)
+    format!(
+        "/apis/{}/namespaces/{namespace}/{}",
+        resources::checks::API_VERSION,
+        resources::checks::PLURAL
+    )
 }
 
 /// The path of the collection in one namespace, or in all.

@@ -1,8 +1,8 @@
 //! A rollout as one person saw it, for callers that show it first and act later.
 
-use api::checks::{CHECK_ANNOTATION, CheckSpec, RolloutCheck};
-use api::progress::RolloutProgress;
 use cluster::rollback::{ROLLOUT_TEMPLATE, WORKLOAD_TEMPLATE};
+use resources::checks::{CHECK_ANNOTATION, CheckSpec, RolloutCheck};
+use resources::progress::RolloutProgress;
 use serde_json::{Value, json};
 
 use crate::change::offer::Action;
@@ -127,7 +127,7 @@ impl Sighting {
             (Action::RollBack, facts) => json!(facts.stable().map(|it| &it.hash)),
         };
         let uid = &rollout["metadata"]["uid"];
-        api::canonical::fingerprint(&json!([action as u8, uid, template, grounds]))
+        resources::canonical::fingerprint(&json!([action as u8, uid, template, grounds]))
     }
 
     /// Which attempt the checks watch, and whether it has failed. A retry or a waiver raises no

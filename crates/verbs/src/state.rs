@@ -1,10 +1,10 @@
 //! Reduces a Rollout's phase, conditions and step to one state.
 
-use api::batches::{Rollout, StepPause};
-use api::progress::{Condition, RolloutProgress};
 use cluster::workload::hand_back::is_aborted;
 use engine::front::rollout::{ConditionKind, Phase, Reason, StepState};
 use jiff::{SignedDuration, Timestamp};
+use resources::progress::{Condition, RolloutProgress};
+use resources::rollout::{Rollout, StepPause};
 use serde_json::Value;
 
 use crate::facts::steps::plan;

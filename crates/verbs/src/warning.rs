@@ -1,14 +1,14 @@
 //! Problems that a rollout's phase does not show: a silent operator, changes that are not held, more
 //! updated Pods than the step allows.
 
-use api::progress::{
-    BatchReleaseProgress, Condition, RolloutProgress, StatefulsetRolloutProgress, Stranded,
-};
 use cluster::elector;
 use cluster::lease::{Durations, LeaseRecord};
 use engine::front::{batch_release, rollout, statefulset_rollout};
 use engine::reason::Reason;
 use jiff::Timestamp;
+use resources::progress::{
+    BatchReleaseProgress, Condition, RolloutProgress, StatefulsetRolloutProgress, Stranded,
+};
 use serde::Serialize;
 use serde_json::Value;
 

@@ -3,7 +3,7 @@
 use cluster::Front;
 use cluster::observe::checks::{Calls, calls, lacks_pods};
 use engine::analysis::{Look, Pod, Spec, Step, Variables, Verdict};
-use engine::gate::{CheckStatus, Reading, State, Watch};
+use engine::checks::{CheckStatus, Reading, State, Watch};
 use jiff::Timestamp;
 use serde_json::Value;
 
@@ -68,7 +68,7 @@ impl Watched {
             Front::BatchRelease => return Ok(None),
         };
         let status = status.map(|it| it.to_engine()).filter(CheckStatus::is_open);
-        let cluster = &found.raw["metadata"]["annotations"][api::checks::CLUSTER_ANNOTATION];
+        let cluster = &found.raw["metadata"]["annotations"][resources::checks::CLUSTER_ANNOTATION];
         let cluster = cluster.as_str().unwrap_or_default().to_owned();
         Ok(workload.map(|workload| Self { workload, stable, status, cluster }))
     }

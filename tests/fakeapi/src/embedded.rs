@@ -23,7 +23,7 @@ pub async fn embedded() -> Session {
     let client = Client::new(cluster.router(), "default");
     let session = Session::new(client, "default", "http://embedded", noon());
     let path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
-    for crd in api::crds() {
+    for crd in resources::crds() {
         let mut crd = serde_json::to_value(crd).expect("the fixture works");
         // Nobody is there to convert, and one version is asked for.
         crd["spec"]["conversion"] = json!({"strategy": "None"});

@@ -69,7 +69,7 @@ mod tests {
     fn the_picture_shows_our_crates_from_the_top() {
         let members = BTreeMap::from([
             ("engine".to_owned(), member("crates/engine", &["jiff"], &["proptest"])),
-            ("api".to_owned(), member("crates/api", &["engine", "serde"], &["simcluster"])),
+            ("api".to_owned(), member("crates/resources", &["engine", "serde"], &["simcluster"])),
             ("simcluster".to_owned(), member("crates/simcluster", &[], &[])),
             ("xtask".to_owned(), member("xtask", &["api"], &[])),
         ]);

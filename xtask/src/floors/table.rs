@@ -164,7 +164,7 @@ pub(crate) const FLOORS: &[Floor] = &[
         must_not_say: IMPURE,
     },
     Floor {
-        name: "api",
+        name: "resources",
         floor: 1,
         holds: "the custom resources, into and out of engine values",
         must_not_reach: &["kube-client", "kube-runtime", "tokio", "hyper", "axum"],

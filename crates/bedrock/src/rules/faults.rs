@@ -214,7 +214,7 @@ impl<'a> Faults<'a> {
     }
 
     fn resources(&mut self, resources: &Value, name: &str, path: &str) {
-        let amount = |it: &Value| api::bedrock::amount(it)?.parse::<i128>().ok();
+        let amount = |it: &Value| resources::statefulset_rollout::amount(it)?.parse::<i128>().ok();
         let shown = |it: &Value| it.as_str().map_or_else(|| it.to_string(), str::to_owned);
         for kind in ["requests", "limits"] {
             for (resource, value) in resources[kind].as_object().into_iter().flatten() {

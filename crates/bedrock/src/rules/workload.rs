@@ -1,7 +1,7 @@
 //! The keys that place and pace a service's workload, and the labels of its Pods.
 
-use api::update_rules::{UPDATE_BY, UpdateRules};
 use engine::quantity::IntOrPercent;
+use resources::update_rules::{UPDATE_BY, UpdateRules};
 
 use super::{dns_label, stateful_only};
 use crate::{Mistakes, ServiceKind, ServiceSpec, VERSION_LABEL};

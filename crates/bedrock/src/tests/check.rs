@@ -1,6 +1,6 @@
 //! `check`, `on_failure` and `promote`.
 
-use api::checks::CHECK_ANNOTATION;
+use resources::checks::CHECK_ANNOTATION;
 
 use super::*;
 
@@ -36,7 +36,7 @@ fn a_check_becomes_a_resource_that_the_rollout_names() {
         let objects = all_objects(&CHECKED.replace("Deployment", kind))["web prod east"].take();
         assert_eq!(objects["rollout"]["metadata"]["annotations"][CHECK_ANNOTATION], "web-prod");
         let check = &objects["check"];
-        assert_eq!(api::checks::validate(check), []);
+        assert_eq!(resources::checks::validate(check), []);
         assert_eq!(check["metadata"]["name"], "web-prod");
         assert_eq!(check["metadata"]["labels"][SERVICE_LABEL], "web");
         assert_eq!(check["spec"]["durationSeconds"], 300);
@@ -60,7 +60,8 @@ fn a_file_has_every_field_of_the_resource() {
     let ours = &stage["additionalProperties"]["properties"]["orchestration"]["properties"]["check"];
     let inline =
         schemars::generate::SchemaSettings::draft07().with(|it| it.inline_subschemas = true);
-    let theirs = inline.into_generator().into_root_schema_for::<api::checks::RolloutCheckSpec>();
+    let theirs =
+        inline.into_generator().into_root_schema_for::<resources::checks::RolloutCheckSpec>();
     assert_eq!(keys(ours), keys(&theirs.to_value()));
 }
 

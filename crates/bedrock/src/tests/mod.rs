@@ -5,9 +5,9 @@ mod same_objects;
 
 use std::collections::BTreeMap;
 
-use api::bedrock::{Capabilities, GIT_ORIGIN, denies, validate};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
+use resources::statefulset_rollout::{Capabilities, GIT_ORIGIN, denies, validate};
 use serde_json::json;
 
 use super::*;
@@ -80,8 +80,8 @@ fn objects(text: &str, change: impl FnOnce(&mut RenderInput<'_>)) -> Result<Obje
 
 #[test]
 fn the_published_file_becomes_the_published_resource() {
-    let published = include_str!("../../../api/tests/manifests/published.yaml");
-    let mut expected = api::parse(published).unwrap().remove(0);
+    let published = include_str!("../../../resources/tests/manifests/published.yaml");
+    let mut expected = resources::parse(published).unwrap().remove(0);
     // The published resource has two slips: 4 replicas for the file's 2, and a map for a list.
     let set = &mut expected["spec"]["statefulset"]["spec"];
     set["replicas"] = json!(2);
@@ -180,7 +180,7 @@ fn a_deployment_gets_a_rollout_whose_steps_are_the_phases() {
         rollout["spec"]["strategy"]["canary"]["steps"],
         json!([{"replicas": "1%"}, {"replicas": "50%"}, {"replicas": "100%"}])
     );
-    assert_eq!(api::batches::validate(&rollout, &Default::default()), []);
+    assert_eq!(resources::rollout::validate(&rollout, &Default::default()), []);
     assert_eq!(deployment.unwrap()["metadata"]["name"], rollout["spec"]["workloadRef"]["name"]);
 }
 

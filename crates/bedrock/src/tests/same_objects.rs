@@ -20,7 +20,7 @@ fn line_ends_marks_and_json_change_nothing() {
         crlf,
         PRODUCTION.replace('\n', " \t\n"),
         PRODUCTION.trim_end().to_owned(),
-        api::parse(PRODUCTION).unwrap()[0].to_string(),
+        resources::parse(PRODUCTION).unwrap()[0].to_string(),
     ] {
         assert_eq!(all_objects(&text), expected);
         let wrong = text.replace("fsGroup", "fsGruop");

@@ -48,7 +48,11 @@ pub(crate) async fn run(flags: &AdoptArgs, out: &mut Out) -> CommandResult {
     let options = AdoptOptions { percent: flags.percent, dry_run: flags.dry_run };
     let done = adopt(&flags.connection.open().await?, &flags.name.name, options).await?;
     out.document(flags.output.into(), &done.manifest, |_| {
-        if flags.dry_run { api::to_yaml(&done.manifest) } else { format!("{}\n", done.message) }
+        if flags.dry_run {
+            resources::to_yaml(&done.manifest)
+        } else {
+            format!("{}\n", done.message)
+        }
     })?;
     for note in &done.notes {
         print_error(&format!("note: {note}"));

@@ -13,7 +13,7 @@ pub(crate) struct CrdsArgs {
 
 /// Runs the command.
 pub(crate) fn run(flags: &CrdsArgs, out: &mut Out) -> CommandResult {
-    let crds = api::crd_manifests(api::crds::WEBHOOK);
+    let crds = resources::crd_manifests(resources::crds::WEBHOOK);
     if flags.output == PlainFormat::Json {
         let document = match crds.as_slice() {
             [one] => serde_json::json!(one),
@@ -21,7 +21,7 @@ pub(crate) fn run(flags: &CrdsArgs, out: &mut Out) -> CommandResult {
         };
         out.document(flags.output.into(), &document, |_| String::new())?;
     } else {
-        let documents: Vec<String> = crds.iter().map(api::to_yaml).collect();
+        let documents: Vec<String> = crds.iter().map(resources::to_yaml).collect();
         out.text(&documents.join("---\n"))?;
     }
     Ok(Exit::Done)

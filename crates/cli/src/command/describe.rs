@@ -2,12 +2,12 @@
 
 mod events;
 
-use api::batches::BatchRelease;
-use api::bedrock::NOT_CALLED_BACK;
-use api::slack::SLACK_FAILING;
 use cluster::{Clock, Front};
 use engine::front::{rollout, statefulset_rollout};
 use jiff::Timestamp;
+use resources::rollout::BatchRelease;
+use resources::slack::SLACK_FAILING;
+use resources::statefulset_rollout::NOT_CALLED_BACK;
 use serde::Serialize;
 use serde_json::{Value, json};
 use verbs::facts::steps::StepsFacts;

@@ -12,7 +12,7 @@ const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitio
 
 /// Makes the kinds known that the operator serves.
 pub(crate) async fn install(session: &Session) -> Result<(), Failure> {
-    for crd in api::crds() {
+    for crd in resources::crds() {
         let name = crd.metadata.name.clone().unwrap_or_default();
         let body =
             serde_json::to_value(&crd).map_err(|error| Failure::Failed(error.to_string()))?;

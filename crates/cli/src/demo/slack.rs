@@ -78,7 +78,7 @@ pub(super) fn subscribe(object: &mut Value, channel: Option<&str>) {
     match (object["kind"].as_str(), channel) {
         (Some("StatefulsetRollout"), Some(channel)) => object["spec"]["channel"] = json!(channel),
         (Some("Rollout"), Some(channel)) => {
-            object["metadata"]["annotations"][api::slack::CHANNEL] = json!(channel);
+            object["metadata"]["annotations"][resources::slack::CHANNEL] = json!(channel);
         }
         _ => {}
     }

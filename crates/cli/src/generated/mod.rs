@@ -22,7 +22,7 @@ fn files() -> Vec<(String, String)> {
         ("flags", flags::page(&sluice)),
         ("permissions", permissions::page()),
     ];
-    let mut files = [api::generated_files(), operator::manifests::generated_files()].concat();
+    let mut files = [resources::generated_files(), operator::manifests::generated_files()].concat();
     files.extend(pages.map(|(name, blocks)| {
         let notice = "<!-- Made by `cargo xtask generate`; do not edit. -->";
         (format!("docs/reference/{name}.md"), format!("{notice}\n\n{}\n", blocks.join("\n\n")))

@@ -1,7 +1,7 @@
 //! The table of a step's checks, and the time that they take.
 
-use api::checks::CheckReport;
 use engine::analysis::{Forecast, Number, Reason, Spec, Verdict};
+use resources::checks::CheckReport;
 use verbs::view::age::span;
 
 use super::paint::{Paint, Tone};

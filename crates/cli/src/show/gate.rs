@@ -1,8 +1,8 @@
 //! Renders the checks of a rollout's step, for `get` and `describe`.
 
-use api::checks::CheckReport;
 use cluster::Front;
 use jiff::Timestamp;
+use resources::checks::CheckReport;
 use verbs::view::age::age;
 use verbs::view::check::CheckView;
 

@@ -1,7 +1,7 @@
 //! The mark and tone of each phase.
 
-use api::progress::Reported;
 use engine::front::{batch_release, rollout, statefulset_rollout};
+use resources::progress::Reported;
 
 use super::paint::Tone;
 

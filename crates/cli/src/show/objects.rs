@@ -1,7 +1,7 @@
 //! A summary of the objects that a launch writes.
 
-use api::checks::RolloutCheck;
 use bedrock::{Objects, ServiceKind, forecast_phases};
+use resources::checks::RolloutCheck;
 use serde::Deserialize;
 use serde_json::Value;
 

@@ -45,8 +45,8 @@ mod tests {
 
     use super::*;
 
-    use api::batches::StepPlan;
     use cluster::Kind;
+    use resources::rollout::StepPlan;
     use verbs::state::RolloutState;
     use verbs::view::plan::{steps, targets};
 

@@ -86,7 +86,7 @@ impl Shell {
              --leader-elect-lease-duration 10m --leader-elect-renew-deadline 5m --leader-elect-retry-period 1m",
         );
         let mut shell = Self { operator: None, _cluster: cluster, home, api };
-        for crd in api::crds() {
+        for crd in resources::crds() {
             shell
                 .create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", &json!(crd))
                 .await;

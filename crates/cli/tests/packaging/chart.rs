@@ -62,7 +62,7 @@ fn the_chart_installs_what_sluice_install_does() {
             let rules = found["rules"].as_array_mut().unwrap();
             rules.truncate(rules.len() - operator::permissions::OWNERSHIP.len());
         }
-        assert_eq!(api::to_yaml(&found), api::to_yaml(&expected));
+        assert_eq!(resources::to_yaml(&found), resources::to_yaml(&expected));
     }
 }
 

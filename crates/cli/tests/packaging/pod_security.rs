@@ -64,7 +64,7 @@ fn pods(case: &Value) -> Vec<Value> {
 /// Each Pod, with the strictest level that the fixture says it meets.
 fn cases() -> Vec<(Value, Level)> {
     let mut all = Vec::new();
-    for (level, cases) in api::parse(CASES).unwrap()[0].as_object().unwrap() {
+    for (level, cases) in resources::parse(CASES).unwrap()[0].as_object().unwrap() {
         let level: Level = serde_json::from_value(json!(level)).unwrap();
         all.extend(cases.as_array().unwrap().iter().flat_map(pods).map(|pod| (pod, level)));
     }

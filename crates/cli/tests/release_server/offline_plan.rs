@@ -47,7 +47,7 @@ async fn it_needs_no_cluster_and_says_what_it_assumes() {
         assert!(notes.contains(&format!("; give {flag}\n")), "{notes}");
     }
     let list: Value = streams(&stack, &format!("{PLAN} -o json")).await.0.parse().unwrap();
-    assert_eq!(list["items"], json!(api::parse(&yaml).unwrap()));
+    assert_eq!(list["items"], json!(resources::parse(&yaml).unwrap()));
     stack.write("objects.yaml", &yaml);
     stack.check("lint -f objects.yaml", 0, "").await;
 
@@ -109,8 +109,8 @@ fn unstamped(stored: &Value) -> Value {
     for key in [
         bedrock::ATTEMPT_ANNOTATION,
         bedrock::IDENTITY_ANNOTATION,
-        api::slack::LAUNCHED_BY,
-        api::slack::RELEASE_URL,
+        resources::slack::LAUNCHED_BY,
+        resources::slack::RELEASE_URL,
         release::live::TEMPLATE_ANNOTATION,
         "deployment.kubernetes.io/revision",
     ] {

@@ -2,11 +2,11 @@
 //!
 //! RBAC: `patch` on `rollouts` and `statefulsetrollouts`.
 
-use api::checkpoint::{ANNOTATION, text};
-use api::gate::{NOTE_ANNOTATION, SKIP_ANNOTATION};
-use api::rejection::{self, Record};
 use engine::checkpoint::Checkpoint;
 use engine::world::Uid;
+use resources::checkpoint::{ANNOTATION, text};
+use resources::rejection::{self, Record};
+use resources::step_check::{NOTE_ANNOTATION, SKIP_ANNOTATION};
 use serde_json::{Value, json};
 
 use super::work::{ActionRun, Object};

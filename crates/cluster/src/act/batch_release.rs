@@ -6,9 +6,6 @@
 //! Patches carry the observed UID and resourceVersion, so a concurrent change causes a conflict and
 //! a new reconcile. Pod labels only need the UID.
 
-use api::batches::names::{
-    BATCH_ID, BATCH_RELEASE_FINALIZER, CONTROLLER_REVISION_HASH, NO_NEED_UPDATE, ROLLOUT_ID,
-};
 use engine::action::{Action as PodAction, Victim};
 use engine::front::Style;
 use engine::front::batch_release::{
@@ -21,6 +18,9 @@ use engine::world::{ApplyRefused, Strategy};
 use futures::future::join_all;
 use http::Method;
 use kube::{Client, ResourceExt};
+use resources::rollout::names::{
+    BATCH_ID, BATCH_RELEASE_FINALIZER, CONTROLLER_REVISION_HASH, NO_NEED_UPDATE, ROLLOUT_ID,
+};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tracing::warn;

@@ -4,10 +4,10 @@
 
 use std::collections::BTreeMap;
 
-use api::batches::names::{BATCH_ID, ROLLOUT_ID, ROLLOUT_NAME};
-use api::canonical::fingerprint;
 use engine::label;
 use http::Method;
+use resources::canonical::fingerprint;
+use resources::rollout::names::{BATCH_ID, ROLLOUT_ID, ROLLOUT_NAME};
 use serde_json::{Value, json};
 
 use super::ApiClient;

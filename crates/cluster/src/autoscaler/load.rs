@@ -1,6 +1,6 @@
 //! What an autoscaler measures.
 
-use api::bedrock::nanos;
+use resources::statefulset_rollout::nanos;
 use serde_json::Value;
 
 /// 1, as [`nanos`] gives it.

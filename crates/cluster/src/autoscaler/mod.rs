@@ -16,10 +16,10 @@ mod tests;
 
 use std::time::Duration;
 
-use api::batches::Rollout;
-use api::batches::engine::rollout::engine_rollout;
 use http::Method;
 use kube::Client;
+use resources::rollout::Rollout;
+use resources::rollout::engine::rollout::engine_rollout;
 use serde_json::Value;
 use tracing::{debug, info};
 

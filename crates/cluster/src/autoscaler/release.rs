@@ -1,9 +1,9 @@
 //! Which hold the releases in the caches ask for. The loop and the webhook go by the same answer.
 
-use api::batches::{BatchRelease, engine_release, engine_release_status};
 use engine::front::batch_release::Phase;
 use engine::world::Uid;
 use jiff::SignedDuration;
+use resources::rollout::{BatchRelease, engine_release, engine_release_status};
 use serde_json::{Value, json};
 
 use super::hold::{Hold, keep_added_behavior, target, wanted};

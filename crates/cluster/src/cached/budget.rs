@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::batches::IntOrString;
 use engine::world::{Budget, BudgetLimit};
+use resources::rollout::IntOrString;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::Value;

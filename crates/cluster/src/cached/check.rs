@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use api::checks::{PLURAL, RolloutCheckSpec};
 use engine::analysis::Spec;
+use resources::checks::{PLURAL, RolloutCheckSpec};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -33,7 +33,7 @@ struct Raw {
 
 impl From<Raw> for CachedCheck {
     fn from(Raw { metadata, spec }: Raw) -> Self {
-        let hash = api::canonical::fingerprint(&spec);
+        let hash = resources::canonical::fingerprint(&spec);
         let spec = RolloutCheckSpec::deserialize(spec).map_err(|error| error.to_string());
         let spec =
             spec.and_then(|it| it.to_engine().map_err(|it| format!("{}: {}", it.path, it.message)));

@@ -1,7 +1,7 @@
 //! Cached ReplicaSets of Deployments, with a fingerprint in place of the template.
 
-use api::batches::names::POD_TEMPLATE_HASH;
 use engine::world::CreateFailure;
+use resources::rollout::names::POD_TEMPLATE_HASH;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -56,7 +56,7 @@ pub fn fingerprint(template: &Value) -> String {
         labels.remove(POD_TEMPLATE_HASH);
     }
     mean(&mut template, false);
-    api::canonical::fingerprint(&template)
+    resources::canonical::fingerprint(&template)
 }
 
 /// Normalises a value. `amount` says that it is a quantity or a map of quantities.
@@ -75,7 +75,7 @@ fn mean(value: &mut Value, amount: bool) {
         }
         Value::Array(items) => items.iter_mut().for_each(|item| mean(item, false)),
         scalar if amount => {
-            if let Some(amount) = api::bedrock::amount(scalar) {
+            if let Some(amount) = resources::statefulset_rollout::amount(scalar) {
                 *scalar = amount.into();
             }
         }

@@ -3,10 +3,10 @@
 use std::fmt::Debug;
 use std::sync::Arc;
 
-use api::batches::{BatchRelease, BatchReleaseStatus, Rollout, RolloutStatus};
-use api::bedrock::{StatefulsetRollout, StatefulsetRolloutStatus};
-use api::update_rules::UpdateRules;
 use engine::front::statefulset_rollout::repeat::Synced;
+use resources::rollout::{BatchRelease, BatchReleaseStatus, Rollout, RolloutStatus};
+use resources::statefulset_rollout::{StatefulsetRollout, StatefulsetRolloutStatus};
+use resources::update_rules::UpdateRules;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
@@ -189,7 +189,7 @@ impl Served for BatchRelease {
     }
 }
 
-fn named(meta: &Meta, named: &api::batches::WorkloadRef) -> Option<WorkloadKey> {
+fn named(meta: &Meta, named: &resources::rollout::WorkloadRef) -> Option<WorkloadKey> {
     let kind = Kind::of(named.group(), &named.kind)?;
     Some(WorkloadKey::new(kind, Key::new(meta.namespace.as_str(), named.name.as_str())))
 }

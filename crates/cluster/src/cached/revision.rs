@@ -1,6 +1,6 @@
 //! ControllerRevisions of workloads, trimmed to their metadata and a fingerprint of the template.
 
-use api::batches::names::CONTROLLER_REVISION_HASH;
+use resources::rollout::names::CONTROLLER_REVISION_HASH;
 use serde::Deserialize;
 use serde_json::Value;
 

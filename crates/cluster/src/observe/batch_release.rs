@@ -3,10 +3,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use api::batches::RolloutStatus;
-use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
-use api::batches::{self, BatchRelease};
-use api::bedrock::OWNER_ANNOTATION;
 use engine::front::batch_release::{
     Canaries, Control, Phase, PodMarks, Target, TargetWorkload, World,
 };
@@ -15,6 +11,10 @@ use engine::history::ReleaseHistory;
 use engine::reason::Reason;
 use engine::world::{Outcome, Pod, Settings, Uid};
 use jiff::SignedDuration;
+use resources::rollout::RolloutStatus;
+use resources::rollout::names::{CONTROL_INFO, IN_PROGRESSING};
+use resources::rollout::{self, BatchRelease};
+use resources::statefulset_rollout::OWNER_ANNOTATION;
 use serde_json::{Value, json};
 
 use super::rollout::marks::is_restored_copy;
@@ -128,17 +128,17 @@ pub fn observe(
     outcome.forget_gone(pods.iter().map(|seen| &seen.pod));
     let marked = pods.iter().filter(|seen| seen.marks != PodMarks::default());
     let deadline = progress_deadline(stores.owner_of(seen), live.as_ref().map(|live| &live.object));
-    let mut asked = batches::engine_release(&release, deadline);
+    let mut asked = rollout::engine_release(&release, deadline);
     if let Some(workload) = &seen.workload {
         workload.kind.word().clone_into(&mut asked.kind);
     }
     // Honour the Rollout's pause even before it is copied to the BatchRelease.
     let paused_by_rollout = stores.is_paused_by_rollout(seen);
     asked.paused |= paused_by_rollout;
-    if let Some(probation) = stores.owner_of(seen).and_then(batches::engine::rollout::probation) {
+    if let Some(probation) = stores.owner_of(seen).and_then(rollout::engine::rollout::probation) {
         asked.probation = probation;
     }
-    let status = release.status.as_ref().map(batches::engine_release_status).unwrap_or_default();
+    let status = release.status.as_ref().map(rollout::engine_release_status).unwrap_or_default();
     let rules = stores.rules_of(&seen.subject());
     let finished = status.phase == Some(Phase::Completed);
     let (mut placement, basis) =
@@ -309,10 +309,10 @@ fn deadline(object: Option<&Value>) -> SignedDuration {
 
 /// The deadline that a Rollout and its BatchRelease share: the Rollout's own, or else the workload's.
 pub fn progress_deadline(
-    rollout: Option<&batches::Rollout>,
+    rollout: Option<&rollout::Rollout>,
     workload: Option<&Value>,
 ) -> SignedDuration {
-    let own = rollout.and_then(batches::engine::rollout::progress_deadline);
+    let own = rollout.and_then(rollout::engine::rollout::progress_deadline);
     own.unwrap_or_else(|| deadline(workload))
 }
 

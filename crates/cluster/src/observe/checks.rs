@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use engine::analysis::{Spec, Step};
-use engine::gate::{CheckRecord, CheckStatus, Watch};
+use engine::checks::{CheckRecord, CheckStatus, Watch};
 use engine::world::{self, Uid};
 use jiff::Timestamp;
 
@@ -95,7 +95,7 @@ pub fn lacks_pods<'a>(
 impl Stores {
     /// Notes the RolloutCheck that a rollout names, or that binds it all the same. `meta` is `None` if it is gone.
     pub(crate) fn note_rollout_check(&mut self, subject: &Subject, meta: Option<&Meta>) {
-        let named = meta.and_then(|meta| api::checks::named(&meta.annotations));
+        let named = meta.and_then(|meta| resources::checks::named(&meta.annotations));
         let name = named.map(str::to_owned).or_else(|| {
             let (.., status) = self.check_status(subject)?;
             status.is_binding().then_some(status.watch.name)

@@ -1,9 +1,9 @@
 //! Finds workloads that are marked for a release whose Rollout and BatchRelease are gone, because a
 //! finalizer or the CRDs were removed. They stay held, and no status is left to report that.
 
-use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
-use api::batches::{BatchRelease, Rollout};
 use engine::world::Uid;
+use resources::rollout::names::{CONTROL_INFO, IN_PROGRESSING};
+use resources::rollout::{BatchRelease, Rollout};
 
 use crate::cached::meta::Meta;
 use crate::caches::{Caches, Stores};

@@ -3,10 +3,10 @@
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
-use api::batches::names::POD_TEMPLATE_HASH;
 use engine::history::ReleaseHistory;
 use engine::label::is_of_revision;
 use engine::world::{NodeState, Pod, PodPhase};
+use resources::rollout::names::POD_TEMPLATE_HASH;
 
 use crate::cached::event::add_warnings;
 use crate::caches::Stores;

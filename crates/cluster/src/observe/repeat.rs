@@ -1,9 +1,9 @@
 //! Puts the stable template in the place of a rejected one that a `StatefulsetRollout` has again.
 
-use api::bedrock::{self, StatefulsetRollout};
-use api::rejection::holds_every_repeat;
 use engine::front::statefulset_rollout::PercentRollout;
 use engine::front::statefulset_rollout::repeat::{Repeat, Synced};
+use resources::rejection::holds_every_repeat;
+use resources::statefulset_rollout::{self, StatefulsetRollout};
 use serde_json::Value;
 
 use crate::rollback::clean;
@@ -28,13 +28,14 @@ pub(super) fn observe(
         template: fingerprint(template),
         untouched: mark
             .as_ref()
-            .is_some_and(|it| it.template == api::canonical::fingerprint(template)),
+            .is_some_and(|it| it.template == resources::canonical::fingerprint(template)),
         synced: if holds_every_repeat(&rollout.metadata) { Synced::ALL } else { synced },
         paused: rollout.spec.pause_requested(),
         despite_pause: mark.map(|it| it.despite_pause),
         lacks_stable: false,
     };
-    let memory = repeat.judge(asked, &status.map(bedrock::engine_status).unwrap_or_default());
+    let memory =
+        repeat.judge(asked, &status.map(statefulset_rollout::engine_status).unwrap_or_default());
     let Some(held) = memory.record.filter(|it| it.rejection.held) else { return (repeat, None) };
     let Some(stable) = set.and_then(|set| find(set, &held.restored)) else {
         return (Repeat { lacks_stable: true, ..repeat }, None);

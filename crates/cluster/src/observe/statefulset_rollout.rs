@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use api::batches;
-use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
-use api::bedrock::{self, Desired, OWNER_ANNOTATION, StatefulsetRollout};
 use engine::front::statefulset_rollout::repeat::Repeat;
 use engine::front::statefulset_rollout::{PercentRollout, Phase, World};
 use engine::rollback::OnFailure;
 use engine::world::{ApplyRefused, Claim, Discovery, Outcome, Settings, Uid};
 use jiff::Timestamp;
+use resources::rollout;
+use resources::rollout::names::{CONTROL_INFO, IN_PROGRESSING};
+use resources::statefulset_rollout::{self, Desired, OWNER_ANNOTATION, StatefulsetRollout};
 use serde::Deserialize;
 use serde_json::Value;
 use tracing::warn;
@@ -190,7 +190,7 @@ fn related<'a>(
         None => stored,
     };
     let drift = match (&set, &desired) {
-        (Some(set), Ok(desired)) => bedrock::drift(&set.object, desired.document()),
+        (Some(set), Ok(desired)) => statefulset_rollout::drift(&set.object, desired.document()),
         // No StatefulSet matches a spec that cannot be applied.
         (Some(_), Err(_)) => vec!["spec.template".to_owned()],
         (None, _) => Vec::new(),
@@ -206,7 +206,8 @@ impl Related<'_> {
         mut outcome: Outcome,
     ) -> (World, Basis) {
         let Self { stores, seen, rollout, asked, repeat, desired, set, drift } = self;
-        let status = rollout.status.as_ref().map(bedrock::engine_status).unwrap_or_default();
+        let status =
+            rollout.status.as_ref().map(statefulset_rollout::engine_status).unwrap_or_default();
         let pods = set.as_ref().map_or_else(Vec::new, |set| {
             stores.engine_pods(set, &set.seen.status.update_revision, &status.history)
         });
@@ -239,7 +240,7 @@ impl Related<'_> {
                 .flat_map(|set| &set.revisions)
                 .map(|it| it.meta.name.clone())
                 .collect(),
-            checkpoint: api::checkpoint::read(&rollout.metadata),
+            checkpoint: resources::checkpoint::read(&rollout.metadata),
             rival,
             namesake: namesake(stores, seen),
             rules: engine_rules(rules),
@@ -268,7 +269,7 @@ fn asked(
     key: &Key,
     rollout: &StatefulsetRollout,
 ) -> Option<(PercentRollout, Result<Desired, String>)> {
-    let error = match bedrock::engine_rollout(rollout) {
+    let error = match statefulset_rollout::engine_rollout(rollout) {
         Ok((asked, desired)) => return Some((asked, Ok(desired))),
         Err(error) => error,
     };
@@ -278,7 +279,7 @@ fn asked(
     if let Some(metadata) = metadata.and_then(|metadata| metadata.as_object_mut()) {
         metadata.remove("namespace");
     }
-    match bedrock::engine_rollout(&without) {
+    match statefulset_rollout::engine_rollout(&without) {
         Ok((mut asked, _)) => {
             // Use a different hash, or the error would remain after the user fixes the namespace.
             asked.desired_hash = format!("not-applied-{}", asked.desired_hash);
@@ -330,13 +331,13 @@ fn held_by(
 ) -> Option<String> {
     let bears = |mark: &str| set.meta.annotations.contains_key(mark);
     let workload = seen.workload.as_ref()?;
-    let mut rollouts = stores.named_by::<batches::Rollout>(workload);
+    let mut rollouts = stores.named_by::<rollout::Rollout>(workload);
     let rollout = rollouts.next().filter(|_| bears(IN_PROGRESSING) || bears(CONTROL_INFO));
     if let Some(rollout) = rollout {
         return Some(format!("Rollout/{}", rollout.meta.name));
     }
     let release = stores
-        .named_by::<batches::BatchRelease>(workload)
+        .named_by::<rollout::BatchRelease>(workload)
         .next()
         .filter(|_| bears(CONTROL_INFO))?;
     Some(format!("BatchRelease/{}", release.meta.name))

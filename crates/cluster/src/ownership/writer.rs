@@ -1,7 +1,7 @@
 //! Which field manager makes a write, or has made the last one.
 
-use api::rejection::SYNCERS;
 use engine::front::statefulset_rollout::repeat::Synced;
+use resources::rejection::SYNCERS;
 use serde_json::Value;
 
 use super::COMMAND_MANAGER;

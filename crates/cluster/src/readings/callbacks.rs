@@ -1,7 +1,7 @@
 //! The results of callback attempts, on their way into the status.
 
-use api::bedrock::{Callback, CallbackState, StatefulsetRolloutStatus};
 use engine::world::Uid;
+use resources::statefulset_rollout::{Callback, CallbackState, StatefulsetRolloutStatus};
 
 use super::Readings;
 use crate::caches::Caches;

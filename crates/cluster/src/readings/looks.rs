@@ -1,7 +1,7 @@
 //! The latest judged look of each rollout that has checks.
 
 use engine::analysis::Verdict;
-use engine::gate::{Checks, Reading};
+use engine::checks::{Checks, Reading};
 use engine::world::Uid;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
@@ -25,7 +25,7 @@ impl Caches {
 impl Stores {
     /// What the rollout with this metadata asks of checks, and its latest look.
     pub(crate) fn checks(&self, rollout: &ObjectMeta) -> Checks {
-        let request = api::gate::request(rollout);
+        let request = resources::step_check::request(rollout);
         let named = rollout.namespace.as_ref().zip(request.name.as_ref());
         let key = named.map(|(namespace, name)| Key::new(namespace, name));
         let uid = rollout.uid.as_deref().map(Uid::from);

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::bedrock::{RolloutPhase, StatefulsetRollout, StatefulsetRolloutStatus};
 use consul::{PodHealth, PodIdentity, QueryError, ServiceHealth, ServiceKey};
 use engine::account::PodState;
 use engine::world::{Discovery, Listing, ServiceCheck};
 use jiff::Timestamp;
+use resources::statefulset_rollout::{RolloutPhase, StatefulsetRollout, StatefulsetRolloutStatus};
 
 use super::Reading;
 use crate::cached::{CachedPod, Resource};

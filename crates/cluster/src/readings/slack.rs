@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use api::bedrock::StatefulsetRollout;
-use api::progress::StatefulsetRolloutProgress;
-use api::slack::{SlackMessage, Subscription};
 use engine::world::{Pod, Uid};
+use resources::progress::StatefulsetRolloutProgress;
+use resources::slack::{SlackMessage, Subscription};
+use resources::statefulset_rollout::StatefulsetRollout;
 
 use crate::caches::{Caches, Stores};
 use crate::key::Key;

@@ -9,7 +9,7 @@
 
 use std::collections::BTreeSet;
 
-use api::batches::names::RESTORED_FIELDS;
+use resources::rollout::names::RESTORED_FIELDS;
 use serde_json::{Value, json};
 
 use super::parts::{is_blank, parts};

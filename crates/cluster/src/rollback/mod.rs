@@ -9,11 +9,11 @@ pub mod leftovers;
 mod parts;
 pub mod rejected;
 
-use api::batches::names::{POD_TEMPLATE_HASH, RESTORED_FIELDS, SKIP_STEPS};
-use api::bedrock::{ROLLBACK_ANNOTATION, RollbackMark};
 use engine::history::ReleaseHistory;
 use engine::rejection::Rejection;
 use engine::rollback::OnFailure;
+use resources::rollout::names::{POD_TEMPLATE_HASH, RESTORED_FIELDS, SKIP_STEPS};
+use resources::statefulset_rollout::{ROLLBACK_ANNOTATION, RollbackMark};
 use serde_json::{Map, Value, json};
 
 use crate::cached::meta::LAST_APPLIED;
@@ -46,7 +46,7 @@ pub fn statefulset_rollout(live: &Value, set: &Value, to: Target<'_>) -> Value {
     let changes_spec = live.pointer(ROLLOUT_TEMPLATE) != Some(to.template);
     let mark = RollbackMark {
         revision: to.revision.to_owned(),
-        template: api::canonical::fingerprint(to.template),
+        template: resources::canonical::fingerprint(to.template),
         generation: live["metadata"]["generation"].as_i64().unwrap_or(0) + i64::from(changes_spec),
         despite_pause: to.despite_pause,
     };

@@ -1,7 +1,7 @@
 //! Reads and writes the record of a rejected revision.
 
-use api::rejection::{ANNOTATION, Record};
 use engine::rejection::Rejection;
+use resources::rejection::{ANNOTATION, Record};
 use serde_json::Value;
 
 use super::last_applied;

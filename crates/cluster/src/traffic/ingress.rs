@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use api::batches::traffic::{COOKIE_HEADER, ValueMatchType};
 use engine::traffic::{IngressClass, Split};
+use resources::rollout::traffic::{COOKIE_HEADER, ValueMatchType};
 use serde_json::{Map, Value, json};
 
 use super::{Part, Share, canary_name, generated, items, remove, text};

@@ -17,7 +17,7 @@ mod service;
 #[cfg(test)]
 mod tests;
 
-use api::batches::traffic::{CANARY_SUFFIX, StepRules};
+use resources::rollout::traffic::{CANARY_SUFFIX, StepRules};
 use serde_json::Value;
 
 pub(crate) use self::lookup::Lookup;

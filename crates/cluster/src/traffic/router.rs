@@ -1,8 +1,8 @@
 //! The writes that make a Rollout's Services and routes say a routing, and what they say now.
 
-use api::batches::Rollout;
-use api::batches::traffic::{canary_labels, read, rules};
 use engine::traffic::{Routing, Split, Targets};
+use resources::rollout::Rollout;
+use resources::rollout::traffic::{canary_labels, read, rules};
 use serde_json::Value;
 
 use super::service::Selector;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use api::batches::names::{CONTROLLER_REVISION_HASH, POD_TEMPLATE_HASH};
 use engine::traffic::CanaryPods;
+use resources::rollout::names::{CONTROLLER_REVISION_HASH, POD_TEMPLATE_HASH};
 use serde_json::{Value, json};
 
 use super::{generated, items, remove, text};

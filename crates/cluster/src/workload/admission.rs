@@ -1,14 +1,14 @@
 //! Looks up a workload's Rollout and BatchRelease in the caches, for the webhook.
 
-use api::batches::engine::rollout::engine_rollout;
-use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, STABLE_REVISION};
-use api::batches::{
-    BatchRelease, Rollout, ValidationContext, ValidationOptions, WorkloadClaim, validate,
-};
 use engine::admit::workload::{ManagingRollout, Owners, ReleaseState};
 use engine::front::Style;
 use engine::traffic::TrafficStatus;
 use jiff::Timestamp;
+use resources::rollout::engine::rollout::engine_rollout;
+use resources::rollout::names::{CONTROL_INFO, IN_PROGRESSING, STABLE_REVISION};
+use resources::rollout::{
+    BatchRelease, Rollout, ValidationContext, ValidationOptions, WorkloadClaim, validate,
+};
 use serde_json::{Value, json};
 
 use super::{OwnedReplicaSets, annotation, label};
@@ -175,7 +175,8 @@ fn obstacle(seen: &Resource<Rollout>) -> Option<String> {
         validate(&json!(**rollout), &ValidationContext { rules, ..Default::default() });
     // These block the release instead. Refusing the workload's change would also refuse its rollback.
     errors.retain(|it| !it.kind.refuses_rule());
-    let first = errors.into_iter().find(|finding| finding.severity == api::Severity::Error)?;
+    let first =
+        errors.into_iter().find(|finding| finding.severity == resources::Severity::Error)?;
     Some(format!("{}: {}", first.path, first.message))
 }
 
@@ -228,7 +229,7 @@ mod tests {
     fn caches(rollouts: &[Value], releases: &[Value], sets: &[Value]) -> Arc<Caches> {
         let caches = Caches::new(Box::new(|_, _| {}));
         let mut stores = caches.lock();
-        fill::<Resource<api::bedrock::StatefulsetRollout>>(&mut stores, &[]);
+        fill::<Resource<resources::statefulset_rollout::StatefulsetRollout>>(&mut stores, &[]);
         fill::<Resource<Rollout>>(&mut stores, rollouts);
         fill::<Resource<BatchRelease>>(&mut stores, releases);
         for kind in Kind::ALL {

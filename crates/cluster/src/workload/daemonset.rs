@@ -1,12 +1,12 @@
 //! Native DaemonSets: held by OnDelete, moved by eviction.
 
-use api::batches::names::{
-    CONTROL_INFO, DAEMONSET_ADVANCED_CONTROL, DAEMONSET_ORIGINAL_STRATEGY, DAEMONSET_REVISION,
-    IN_PROGRESSING,
-};
 use engine::front::batch_release::{HoldBy, Mechanism, Original, TargetWorkload};
 use engine::traits::KindTraits;
 use engine::world::Strategy;
+use resources::rollout::names::{
+    CONTROL_INFO, DAEMONSET_ADVANCED_CONTROL, DAEMONSET_ORIGINAL_STRATEGY, DAEMONSET_REVISION,
+    IN_PROGRESSING,
+};
 use serde_json::{Value, json};
 
 use super::{

@@ -3,15 +3,15 @@
 
 use std::collections::BTreeSet;
 
-use api::batches::names::{
-    CONTROL_INFO, CONTROLLED_BY_ADVANCED, DEPLOYMENT_EXTRA_STATUS, DEPLOYMENT_STRATEGY,
-    IN_PROGRESSING, PAUSED_BY, STABLE_REVISION,
-};
 use engine::admit::workload::UpdateMode;
 use engine::front::batch_release::{
     Deployment, ExtraStatus, HoldBy, Mechanism, Original, Rolling, TargetWorkload,
 };
 use engine::world::Strategy;
+use resources::rollout::names::{
+    CONTROL_INFO, CONTROLLED_BY_ADVANCED, DEPLOYMENT_EXTRA_STATUS, DEPLOYMENT_STRATEGY,
+    IN_PROGRESSING, PAUSED_BY, STABLE_REVISION,
+};
 use serde_json::{Value, json};
 
 use super::pause::{self, PausedBy, is_paused};
@@ -324,7 +324,7 @@ fn bounds(strategy: &Value) -> Option<Rolling> {
 }
 
 fn written(rolling: Rolling) -> Value {
-    let count = |count| api::batches::IntOrString::from(count).0;
+    let count = |count| resources::rollout::IntOrString::from(count).0;
     json!({
         "maxSurge": count(rolling.max_surge),
         "maxUnavailable": count(rolling.max_unavailable),

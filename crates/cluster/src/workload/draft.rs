@@ -1,6 +1,6 @@
 //! Merge patches (RFC 7386) of a workload, as they grow field by field.
 
-use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, STABLE_REVISION, WORKLOAD_TYPE};
+use resources::rollout::names::{CONTROL_INFO, IN_PROGRESSING, STABLE_REVISION, WORKLOAD_TYPE};
 use serde_json::{Map, Value, json};
 
 use super::{KeepHeld, annotation, label};

@@ -1,8 +1,8 @@
 //! The one merge patch that hands a workload back: the user's own strategy restored, all marks removed.
 
-use api::batches::names::{ABORTED, CONTROL_INFO, IN_PROGRESSING, SKIP_STEPS};
 use engine::front::batch_release::{Control, Original, is_held, original};
 use engine::rejection::Rejection;
+use resources::rollout::names::{ABORTED, CONTROL_INFO, IN_PROGRESSING, SKIP_STEPS};
 use serde::Deserialize;
 use serde_json::{Value, json};
 

@@ -9,7 +9,7 @@
 //!
 //! Our own writes are recognised by their content, never by a user name: a workload is handed back by the write
 //! that removes its control-info or its mark, and a partition is lowered by a write that changes
-//! [`HELD_PARTITION`](api::batches::names::HELD_PARTITION) with it.
+//! [`HELD_PARTITION`](resources::rollout::names::HELD_PARTITION) with it.
 
 mod advanced_daemonset;
 mod advanced_statefulset;
@@ -48,13 +48,13 @@ pub use template::{template_differs, template_fingerprint};
 
 use std::collections::BTreeSet;
 
-use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, WORKLOAD_TYPE};
 use engine::admit::workload::UpdateMode;
 use engine::front::Style;
 use engine::front::batch_release::{Control, HoldBy, Original, TargetWorkload};
 use engine::quantity::IntOrPercent;
 use engine::world::{Claim, PodManagement, Strategy, Uid, Workload};
 use jiff::SignedDuration;
+use resources::rollout::names::{CONTROL_INFO, IN_PROGRESSING, WORKLOAD_TYPE};
 use serde_json::{Value, json};
 
 use crate::cached::CachedReplicaSet;
@@ -435,7 +435,7 @@ fn annotated(object: &Value, names: &[&str]) -> bool {
 
 /// A count or a percentage, where there is one that can be read.
 fn count(value: &Value) -> Option<IntOrPercent> {
-    api::batches::count(value).ok()
+    resources::rollout::count(value).ok()
 }
 
 /// A number of Pods, of seconds or of a generation; `absent` where there is none.

@@ -4,10 +4,10 @@
 //! The user's whole strategy is saved in an annotation. A second annotation repeats the partition, and changes
 //! only in our own writes, which lets the webhook recognise them.
 
-use api::batches::names::{CONTROL_INFO, HELD_PARTITION, IN_PROGRESSING, ORIGINAL_STRATEGY};
 use engine::front::batch_release::{HoldBy, Original};
 use engine::quantity::IntOrPercent;
 use engine::world::Strategy;
+use resources::rollout::names::{CONTROL_INFO, HELD_PARTITION, IN_PROGRESSING, ORIGINAL_STRATEGY};
 use serde_json::{Map, Value, json};
 
 use super::units::Units;

@@ -1,6 +1,6 @@
 //! Who has paused a Deployment. `spec.paused` is also how a release holds one, so an annotation tells them apart.
 
-use api::batches::names::PAUSED_BY;
+use resources::rollout::names::PAUSED_BY;
 use serde_json::{Value, json};
 
 use super::{Draft, annotation};

@@ -1,8 +1,8 @@
 //! ReplicaSets of a Deployment that is released: which is the new one, how it is made, how all are sized.
 
-use api::batches::names::POD_TEMPLATE_HASH;
 use engine::front::batch_release::Rolling;
 use engine::mover::replica_sets::{Bounds, ReplicaSet};
+use resources::rollout::names::POD_TEMPLATE_HASH;
 use serde_json::{Map, Value, json};
 
 use super::deployment::own_bounds;
@@ -65,7 +65,7 @@ fn noted(set: &CachedReplicaSet, name: &str) -> Option<u32> {
 /// A value for `pod-template-hash`. Kubernetes' own depends on how Go lays a template out; its controller
 /// adopts a ReplicaSet by what is in it and not by its name.
 pub(crate) fn hash(template: &str, nth: u32) -> String {
-    let digits = api::canonical::fingerprint(&json!([template, nth]));
+    let digits = resources::canonical::fingerprint(&json!([template, nth]));
     let letter = |digit: char| {
         let digit = usize::try_from(digit.to_digit(16).unwrap_or(0)).unwrap_or(0);
         char::from(LETTERS[digit])

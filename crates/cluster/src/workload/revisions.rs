@@ -1,10 +1,10 @@
 //! What is read of kinds that have a Pod for each Node and are told by their ControllerRevisions, since their
 //! status does not say what they ran before; that of a native DaemonSet not even what its template is called.
 
-use api::batches::names::{CONTROL_INFO, DAEMONSET_REVISION, IN_PROGRESSING};
 use engine::front::batch_release::{Mechanism, TargetWorkload};
 use engine::quantity::IntOrPercent;
 use engine::world::Strategy;
+use resources::rollout::names::{CONTROL_INFO, DAEMONSET_REVISION, IN_PROGRESSING};
 use serde_json::Value;
 
 use super::{Ownership, Snapshot, WorkloadCounts, annotated, annotation, engine};

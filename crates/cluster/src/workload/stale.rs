@@ -4,7 +4,7 @@
 //! A manifest that was saved in mid-release has them too, and the hold as well. Only the stored workload knows
 //! what the user's strategy is now.
 
-use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
+use resources::rollout::names::{CONTROL_INFO, IN_PROGRESSING};
 use serde_json::{Value, json};
 
 use super::{Draft, annotation, label};

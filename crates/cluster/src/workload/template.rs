@@ -5,7 +5,7 @@
 //! release. Only what Go certainly ignores is ignored here: `securityContext: {}` is a pointer and does make a
 //! new revision, and a change that is missed goes to all Pods.
 
-use api::batches::names::POD_TEMPLATE_HASH;
+use resources::rollout::names::POD_TEMPLATE_HASH;
 use serde_json::{Value, json};
 
 /// Maps and embedded structs, for which `{}` is the same as nothing.
@@ -27,7 +27,7 @@ pub fn template_differs(old: &Value, new: &Value) -> bool {
 
 /// A hash that all spellings of a Pod template share.
 pub fn template_fingerprint(template: &Value) -> String {
-    api::canonical::fingerprint(&normalised(template))
+    resources::canonical::fingerprint(&normalised(template))
 }
 
 fn normalised(template: &Value) -> Value {
@@ -58,7 +58,7 @@ fn normalise(name: &str, value: &mut Value) {
 
 /// Go rewrites `0.5` as `500m`, but keeps the notation: `1Ki`, `1024` and `1024e0` are three revisions.
 fn normalise_quantity(quantity: &mut Value) {
-    if let Some(amount) = api::bedrock::amount(quantity) {
+    if let Some(amount) = resources::statefulset_rollout::amount(quantity) {
         let text = quantity.as_str().unwrap_or_default();
         *quantity = json!([amount, text.ends_with('i'), text.contains(['e', 'E'])]);
     }

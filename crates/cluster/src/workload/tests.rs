@@ -6,9 +6,9 @@ mod min_ready;
 
 use self::kruise::{PAUSED, kruise, pause};
 use super::*;
-use api::batches::names::*;
 use engine::front::batch_release::Original;
 use engine::world::Strategy;
+use resources::rollout::names::*;
 use serde_json::Map;
 
 const KEPT: &str = r#"{"rollingStyle":"Partition","rollingUpdate":{"maxSurge":1},"partition":0}"#;

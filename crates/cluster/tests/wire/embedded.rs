@@ -35,7 +35,7 @@ impl Embedded {
         let api_client = ApiClient { client: client.clone(), clock };
         let caches = Caches::new(Box::new(|_, _| {}));
         let embedded = Self { client, api_client, caches };
-        for crd in api::crds() {
+        for crd in resources::crds() {
             let path = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
             embedded.ask(Method::POST, path, &serde_json::to_value(crd).unwrap()).await;
         }

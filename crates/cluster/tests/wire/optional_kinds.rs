@@ -37,7 +37,7 @@ impl Stage {
         let caches = Caches::new(Box::new(move |_: &Subject, _| *heard.lock().unwrap() += 1));
         let stage = Self { client, caches, woken };
         stage.ask(Method::POST, "/api/v1/namespaces", json!({"metadata": {"name": "shop"}})).await;
-        for definition in api::crds() {
+        for definition in resources::crds() {
             stage.ask(Method::POST, DEFINITIONS, serde_json::to_value(definition).unwrap()).await;
         }
         pass(1).await;

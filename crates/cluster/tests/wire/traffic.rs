@@ -77,7 +77,7 @@ impl Stage {
             forbidden,
             silent,
         };
-        for crd in api::crds() {
+        for crd in resources::crds() {
             let mut crd = json!(crd);
             crd["spec"]["conversion"] = json!({"strategy": "None"});
             stage.send("POST", DEFINITIONS, &crd).await;
@@ -176,7 +176,7 @@ impl Stage {
             routing: routing.clone(),
             ..Default::default()
         };
-        let traffic = api::batches::traffic::TrafficStatus::from(&status);
+        let traffic = resources::rollout::traffic::TrafficStatus::from(&status);
         for traffic in [Value::Null, json!(traffic)] {
             let status = json!({"currentStepIndex": 1, "currentStepState": "StepPaused", "traffic": traffic});
             let status = json!({"status": status});

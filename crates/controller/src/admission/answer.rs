@@ -1,7 +1,7 @@
 //! Builds the `AdmissionReview` response.
 
-use api::{Finding, Severity};
 use k8s_openapi::ByteString;
+use resources::{Finding, Severity};
 use serde_json::{Value, json};
 
 /// The webhook's result for one request.

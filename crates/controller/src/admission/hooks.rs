@@ -13,13 +13,13 @@
 //! Only risky workload writes are matched: a template change and, during a release, anything that
 //! lifts the hold. Scaling, labels, status and the rest work while the operator is down.
 
-use api::batches::names::{ABORTED, CONTROL_INFO, IN_PROGRESSING, ROLLOUT_ID, WORKLOAD_TYPE};
-use api::bedrock::OWNER_ANNOTATION;
-use api::checks;
-use api::rejection::ANNOTATION as REJECTED;
 use cluster::Kind;
 use cluster::autoscaler::{DISABLED, OWN_SCALE_UP};
 use cluster::traffic::PINNED;
+use resources::checks;
+use resources::rejection::ANNOTATION as REJECTED;
+use resources::rollout::names::{ABORTED, CONTROL_INFO, IN_PROGRESSING, ROLLOUT_ID, WORKLOAD_TYPE};
+use resources::statefulset_rollout::OWNER_ANNOTATION;
 use serde_json::{Value, json};
 
 use super::{NEIGHBOURS, ROLLOUT_CHECKS, ROLLOUTS, STATEFULSET_ROLLOUTS, STATEFULSETS, WORKLOADS};

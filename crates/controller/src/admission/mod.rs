@@ -23,7 +23,6 @@ mod workloads;
 use std::convert::Infallible;
 use std::task::{Context as Poller, Poll};
 
-use api::batches::{CONVERT_PATH, ValidationOptions, convert_review};
 use bytes::Bytes;
 use cluster::Clock;
 use engine::world::Settings;
@@ -31,6 +30,7 @@ use futures::FutureExt;
 use futures::future::BoxFuture;
 use http::{Request, Response, StatusCode, header};
 use http_body_util::{BodyExt, Full, Limited};
+use resources::rollout::{CONVERT_PATH, ValidationOptions, convert_review};
 use serde_json::Value;
 
 use self::answer::ReviewResult;

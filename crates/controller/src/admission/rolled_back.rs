@@ -1,9 +1,9 @@
 //! What the next template does with the annotations that a rollback has left on a workload.
 
-use api::batches::names::{RESTORED_FIELDS, SKIP_STEPS};
 use cluster::WorkloadKey;
 use cluster::rollback::{WORKLOAD_TEMPLATE, leftovers};
 use cluster::workload::{annotation, template_differs};
+use resources::rollout::names::{RESTORED_FIELDS, SKIP_STEPS};
 use serde_json::Value;
 
 use super::answer::ReviewResult;

@@ -1,6 +1,6 @@
 //! Validates `RolloutCheck`s.
 
-use api::checks::{KIND, validate};
+use resources::checks::{KIND, validate};
 use serde_json::Value;
 
 use super::answer::{ReviewResult, demote, denial, words};

@@ -5,10 +5,10 @@
 
 use std::time::Duration;
 
-use api::batches::{ValidationContext, WorkloadClaim, validate};
-use api::slack::CHANNEL;
-use api::update_rules::{UPDATE_BY, UPDATE_LAST};
-use api::{Finding, FindingKind, Severity};
+use resources::rollout::{ValidationContext, WorkloadClaim, validate};
+use resources::slack::CHANNEL;
+use resources::update_rules::{UPDATE_BY, UPDATE_LAST};
+use resources::{Finding, FindingKind, Severity};
 use serde_json::Value;
 
 use super::answer::{ReviewResult, denial, is_subresource, words};
@@ -77,7 +77,7 @@ pub(super) async fn await_workload(admission: &Webhook, request: &Value) {
 
 fn renumbers_steps_in_use(admission: &Webhook, request: &Value) -> bool {
     let (object, old) = (&request["object"], &request["oldObject"]);
-    let count = |it: &Value| api::batches::settings_of(it)["steps"].as_array().map(Vec::len);
+    let count = |it: &Value| resources::rollout::settings_of(it)["steps"].as_array().map(Vec::len);
     let in_use = |world| engine::admit::steps::are_in_use(&world);
     object.is_object()
         && count(object) != count(old)

@@ -1,10 +1,10 @@
 //! Validates `StatefulsetRollout`s, first on their own and then against the cluster.
 
-use api::bedrock::validate::{Capabilities, immutable_changes, validate};
-use api::{Finding, Severity};
 use cluster::observe::statefulset_rollout::{Candidate, candidate};
 use cluster::rollback::{ROLLOUT_TEMPLATE, leftovers};
 use engine::admit::statefulset_rollout::{Admission, Verdict, admit};
+use resources::statefulset_rollout::validate::{Capabilities, immutable_changes, validate};
+use resources::{Finding, Severity};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -56,10 +56,11 @@ fn check_against_cluster(
     candidate: &Candidate,
     mut findings: Vec<Finding>,
 ) -> ReviewResult {
-    let before = api::bedrock::StatefulsetRollout::deserialize(&request["oldObject"])
-        .ok()
-        .and_then(|old| api::bedrock::engine_rollout(&old).ok())
-        .map(|(old, _)| old);
+    let before =
+        resources::statefulset_rollout::StatefulsetRollout::deserialize(&request["oldObject"])
+            .ok()
+            .and_then(|old| resources::statefulset_rollout::engine_rollout(&old).ok())
+            .map(|(old, _)| old);
     match admit(&Admission { before }, &candidate.world, admission.clock.now()) {
         Verdict::Allow { warnings } => {
             // Checked last: an ownership conflict matters more than a changed field.

@@ -89,7 +89,7 @@ async fn an_invalid_rollout_gets_kruises_message_and_a_valid_one_needs_no_caches
 
 #[tokio::test(start_paused = true)]
 async fn slack_annotations_without_effect_are_admitted_with_a_warning() {
-    use api::slack::{CHANNEL, LEVEL};
+    use resources::slack::{CHANNEL, LEVEL};
     let warnings = ["--slack-token-file", "too long for a channel", "must be info, debug or none"];
     for (annotations, expect) in [
         (json!({LEVEL: "debug"}), [false, false, false]),

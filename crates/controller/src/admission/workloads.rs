@@ -2,13 +2,13 @@
 //! change is stored, and keeps later writes from lifting the hold. It also gives back the fields that
 //! Sluice's own writes borrow.
 
-use api::batches::names::{CONTROL_INFO, IN_PROGRESSING, ROLLOUT_ID, STABLE_REVISION};
 use cluster::kind::RevisionSource;
 use cluster::workload::{
     HoldChoice, HoldRequest, KeepHeld, admission_context, annotation, difference, template_differs,
 };
 use cluster::{Key, Kind, WorkloadKey, ownership};
 use engine::admit::workload::{Update, WorkloadMarks, WorkloadVerdict, judge as decide};
+use resources::rollout::names::{CONTROL_INFO, IN_PROGRESSING, ROLLOUT_ID, STABLE_REVISION};
 use serde_json::{Value, json};
 
 use super::answer::{ReviewResult, is_subresource};

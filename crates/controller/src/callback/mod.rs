@@ -5,11 +5,11 @@ mod request;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use api::bedrock::{Callback, CallbackState};
 use cluster::backoff::Backoff;
 use cluster::{Front, Key};
 use futures::future::{AbortHandle, abortable};
 use futures::stream::{FuturesUnordered, StreamExt};
+use resources::statefulset_rollout::{Callback, CallbackState};
 use tokio::sync::Semaphore;
 use tracing::{info, warn};
 

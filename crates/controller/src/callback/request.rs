@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use api::bedrock::{Callback, CallbackState};
 use cluster::Key;
 use http::header::{AUTHORIZATION, CONTENT_TYPE};
 use http::{Request, StatusCode};
 use jiff::Timestamp;
 use outbound::{AllowedHost, Client, ExtraRoots, Secret, SecretError, signature};
+use resources::statefulset_rollout::{Callback, CallbackState};
 use serde_json::json;
 use url::Url;
 

@@ -1,6 +1,5 @@
 //! What the reconcile of a `BatchRelease` does differently.
 
-use api::StoredNotice;
 use cluster::act::batch_release::act;
 use cluster::observe::batch_release::{BatchReleaseSettings, Observed, observe};
 use cluster::{ActReport, Error, status};
@@ -12,6 +11,7 @@ use engine::mover::replica_sets::ReplicaSetWrite;
 use engine::mover::surge::Opening;
 use engine::world::Uid;
 use jiff::{SignedDuration, Timestamp};
+use resources::StoredNotice;
 
 use super::Scope;
 use super::resource::{

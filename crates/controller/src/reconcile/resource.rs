@@ -1,12 +1,12 @@
 //! What a resource supplies to the [`sequence`](super::sequence) of a reconcile.
 
-use api::StoredNotice;
 use cluster::{ActReport, Error, Event, PendingWrites, Proceed};
 use engine::analysis::Verdict;
 use engine::front::Notice;
 use engine::front::batch_release::Change;
 use engine::world::Uid;
 use jiff::{SignedDuration, Timestamp};
+use resources::StoredNotice;
 
 use super::Scope;
 use crate::backoff::Attempt;

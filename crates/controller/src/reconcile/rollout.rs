@@ -1,6 +1,5 @@
 //! What the reconcile of a `Rollout` does differently.
 
-use api::StoredNotice;
 use cluster::act::annotations::{clear_skip, store_checkpoint};
 use cluster::act::rollout::act;
 use cluster::kind::RevisionSource;
@@ -9,6 +8,7 @@ use cluster::{ActReport, Error, PendingWrites, status};
 use engine::front::rollout::{Action, Change, Phase, RolloutSettings, Status, StepState, decide};
 use engine::world::Uid;
 use jiff::{SignedDuration, Timestamp};
+use resources::StoredNotice;
 
 use super::resource::{
     ActionInfo, MayProceed, NO_DEPLOYMENTS, Observation, Plan, Position, Resource, Role, to_event,
@@ -82,7 +82,7 @@ impl Resource for Observed {
             action: decision.action.clone(),
             wake: earlier(decision.wake, earlier(manager_until, contested_until)),
             gauges: Gauges::of_rollout(&self.world.rollout, new),
-            verdict: engine::gate::changed(old.check.as_ref(), new.check.as_ref()),
+            verdict: engine::checks::changed(old.check.as_ref(), new.check.as_ref()),
             from: position(old),
             to: position(new),
             message: new.message.clone(),

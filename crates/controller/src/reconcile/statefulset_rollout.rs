@@ -1,6 +1,5 @@
 //! What the reconcile of a `StatefulsetRollout` does differently.
 
-use api::StoredNotice;
 use cluster::act::annotations::{clear_skip, store_checkpoint, store_rejection};
 use cluster::act::statefulset_rollout::{act, clear_rollback, roll_back};
 use cluster::observe::statefulset_rollout::{Observed, observe};
@@ -10,6 +9,7 @@ use engine::front::statefulset_rollout::notice::{Topic, TopicNotice, notices_bet
 use engine::front::statefulset_rollout::{Decision, Phase, Status, decide, manual_edit};
 use engine::world::{Settings, Uid};
 use jiff::{SignedDuration, Timestamp};
+use resources::StoredNotice;
 
 use super::Scope;
 use super::resource::{
@@ -83,7 +83,7 @@ impl Resource for Observed {
             action,
             wake,
             gauges: Gauges::of(new),
-            verdict: engine::gate::changed(old.check.as_ref(), new.check.as_ref()),
+            verdict: engine::checks::changed(old.check.as_ref(), new.check.as_ref()),
             from: position(old),
             to: position(new),
             message: new.reason.clone(),

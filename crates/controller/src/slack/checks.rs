@@ -1,7 +1,7 @@
 //! Describes the checks of either resource for Slack.
 
 use engine::analysis::{CheckResult, Number, Verdict};
-use engine::gate::CheckStatus;
+use engine::checks::CheckStatus;
 use engine::reason::Reason;
 use jiff::Timestamp;
 use slack::{CheckLine, ReportState};

@@ -9,12 +9,12 @@ mod statefulset_rollout;
 
 use std::collections::BTreeMap;
 
-use api::bedrock::BuildMetadata;
-use api::slack::{LAUNCHED_BY, RELEASE_URL, Subscription};
 use cluster::{Front, Subject};
 use engine::world::Uid;
 use jiff::SignedDuration;
 use kube::core::ObjectMeta;
+use resources::slack::{LAUNCHED_BY, RELEASE_URL, Subscription};
+use resources::statefulset_rollout::BuildMetadata;
 use slack::{Notifier, Observation, Receipt, Report, Workspace};
 
 use crate::context::Context;

@@ -1,7 +1,7 @@
 //! Converts between the notifier's receipt and `status.slackMessage`.
 
-use api::slack::{SlackDelivery, SlackMessage, SlackProblem};
 use jiff::Timestamp;
+use resources::slack::{SlackDelivery, SlackMessage, SlackProblem};
 use slack::{Delivery, Problem, Receipt};
 
 /// The two types have the same fields, but neither crate may use the other.

@@ -2,16 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use api::batches::traffic::Share;
-use api::bedrock::pod_version;
-use api::canonical::fingerprint;
-use api::progress::RolloutProgress;
-use api::slack::Subscription;
 use cluster::Key;
 use engine::account::PodState;
 use engine::front::rollout::{ConditionKind, Pause, Phase, Reason, StepState, World};
 use engine::quantity::IntOrPercent;
 use engine::world::Pod;
+use resources::canonical::fingerprint;
+use resources::progress::RolloutProgress;
+use resources::rollout::traffic::Share;
+use resources::slack::Subscription;
+use resources::statefulset_rollout::pod_version;
 use serde_json::json;
 use slack::{MovingPod, Observation, Report, ReportState};
 

@@ -1,14 +1,14 @@
 //! Describes a `StatefulsetRollout` for Slack.
 
-use api::canonical::fingerprint;
-use api::progress::{PodProgress, StatefulsetRolloutProgress};
-use api::slack::Subscription;
 use cluster::Key;
 use engine::account::PodState;
 use engine::analysis::Verdict;
 use engine::front::statefulset_rollout::{ConditionKind, Phase};
 use engine::reason::Reason;
 use jiff::{SignedDuration, Timestamp};
+use resources::canonical::fingerprint;
+use resources::progress::{PodProgress, StatefulsetRolloutProgress};
+use resources::slack::Subscription;
 use serde_json::json;
 use slack::{MovingPod, Observation, Report, ReportState};
 

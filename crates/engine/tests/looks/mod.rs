@@ -2,7 +2,7 @@
 //! updated Pods do, and a step can pass ten seconds after it is reached.
 
 use engine::analysis::{CheckResult, Look, Number, Reason, Spec, Verdict};
-use engine::gate::{CheckStatus, Checks, Reading, Request};
+use engine::checks::{CheckStatus, Checks, Reading, Request};
 use jiff::{SignedDuration, Timestamp};
 use proptest::prelude::Strategy;
 

@@ -1,8 +1,8 @@
 //! Percentages with checks: `RolloutDone` and a raised percent wait for the verdict, and no way back does.
 
 use engine::analysis::Verdict;
+use engine::checks::CheckStatus;
 use engine::front::statefulset_rollout::{ConditionKind, Phase, Status, VersionLeak};
-use engine::gate::CheckStatus;
 use engine::quantity::Percent;
 use engine::reason::Reason;
 use engine::rollback::OnFailure;

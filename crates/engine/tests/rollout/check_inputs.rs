@@ -3,8 +3,8 @@
 use engine::analysis::{
     self, Check, CheckResult, Look, OnNoData, Query, Reason, Routing, Source, Spec, Step, Verdict,
 };
+use engine::checks::{CheckStatus, Reading, Watch};
 use engine::front::rollout::{StepState, World, decide};
-use engine::gate::{CheckStatus, Reading, Watch};
 use engine::traffic::Split;
 use engine::world::{Pod, Restart};
 

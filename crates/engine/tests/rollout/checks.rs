@@ -1,10 +1,10 @@
 //! Steps with checks: every way forward waits for the verdict, and no way back does.
 
 use engine::analysis::{self, Verdict};
+use engine::checks::CheckStatus;
 use engine::front::rollout::{
     ConditionKind, Pause, Phase, Reason, Status, Step, StepState, decide,
 };
-use engine::gate::CheckStatus;
 use engine::quantity::IntOrPercent::Percent;
 use engine::rollback::OnFailure;
 use jiff::SignedDuration;

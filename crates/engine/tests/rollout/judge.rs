@@ -62,7 +62,7 @@ fn passed(cluster: &Cluster, world: &World, decision: &Decision) {
     };
     let revision = &workload.update_revision;
     let back = workload.in_rollback || world.status.history.finished.contains(revision);
-    let exempt = |it: &engine::gate::Request| back || it.name.is_none() || it.note.is_some();
+    let exempt = |it: &engine::checks::Request| back || it.name.is_none() || it.note.is_some();
     // A step of 0% may have Pods from before a jump back.
     let pods = size(&release.plan).map(|pods| pods.max(workload.updated.min(1)));
     if let Some(pods) = pods.filter(|pods| goes_on && *pods > 0)

@@ -225,8 +225,8 @@ impl Flags {
     }
 
     /// Options for validating Rollouts.
-    pub(crate) fn rules(&self) -> api::batches::ValidationOptions {
-        api::batches::ValidationOptions {
+    pub(crate) fn rules(&self) -> resources::rollout::ValidationOptions {
+        resources::rollout::ValidationOptions {
             partition_percent_limit: self.rules.partition_percent_limit,
             filter_workload_type: self.rules.filter_workload_type,
         }

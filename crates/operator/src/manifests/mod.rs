@@ -40,7 +40,7 @@ impl Install {
         let mut all = Vec::new();
         if self.crds {
             let service = (self.namespace.as_str(), network::WEBHOOK);
-            all.extend(api::crd_manifests(service));
+            all.extend(resources::crd_manifests(service));
         }
         // Creating a Namespace needs cluster-scoped permissions.
         if self.is_cluster_wide() {
@@ -55,7 +55,7 @@ impl Install {
 
     /// The objects as YAML documents, preceded by notes for the user.
     pub fn yaml(&self) -> String {
-        let documents: Vec<String> = self.manifests().iter().map(api::to_yaml).collect();
+        let documents: Vec<String> = self.manifests().iter().map(resources::to_yaml).collect();
         format!("{}{}", self.preface(), documents.join("---\n"))
     }
 

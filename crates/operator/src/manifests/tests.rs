@@ -110,7 +110,10 @@ fn the_crds_come_first() {
     let all = titles(&Install { crds: true, ..install(None) });
     let first = "CustomResourceDefinition statefulsetrollouts.bedrock.operator.slack.com";
     assert_eq!(all[0], first);
-    assert_eq!(all.iter().filter(|title| title.contains("Definition")).count(), api::crds().len());
+    assert_eq!(
+        all.iter().filter(|title| title.contains("Definition")).count(),
+        resources::crds().len()
+    );
 }
 
 #[test]

@@ -33,7 +33,7 @@ fn every_style_with_traffic_routing_shows_its_shares_and_ends_with_new_pods_alon
         include_str!("../../../../examples/traffic-canary.yaml"),
         include_str!("../../../../examples/traffic-blue-green.yaml"),
     ] {
-        let mut objects = api::parse(example).unwrap();
+        let mut objects = resources::parse(example).unwrap();
         objects.reverse();
         let report = play(&objects, exact());
         assert_eq!((report.outcome, report.end.old_ready), (Outcome::Finishes, 0), "{report:#?}");
@@ -46,7 +46,7 @@ fn every_style_with_traffic_routing_shows_its_shares_and_ends_with_new_pods_alon
 #[test]
 fn a_step_that_leaves_no_old_pod_shows_that_the_new_one_gets_every_request() {
     let mut objects =
-        api::parse(include_str!("../../../../examples/traffic-gateway.yaml")).unwrap();
+        resources::parse(include_str!("../../../../examples/traffic-gateway.yaml")).unwrap();
     for object in &mut objects {
         if object["kind"] == "Deployment" {
             object["spec"]["replicas"] = json!(1);

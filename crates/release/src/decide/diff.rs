@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::bedrock::GIT_ORIGIN;
-use api::checks::CHECK_ANNOTATION;
 use bedrock::{clean_origins, without_credentials};
+use resources::checks::CHECK_ANNOTATION;
+use resources::statefulset_rollout::GIT_ORIGIN;
 use serde_json::Value;
 
 use crate::ids::{sha256_hex, short_hash};

@@ -247,7 +247,7 @@ impl ReasonScope {
             (WorkloadPaused, _) => vec!["rollout", "resume", &object],
             (ServiceDown | Degraded, []) => vec!["get", "pods"],
             (PodsCrash, [pod, ..]) => vec!["logs", "--previous", pod],
-            (ChecksUnavailable, _) => vec!["get", api::checks::PLURAL],
+            (ChecksUnavailable, _) => vec!["get", resources::checks::PLURAL],
             (CheckFailed | CheckInconclusive | RevisionRejected, _)
             | (BudgetNeverAllows | WriteRefused | OwnedByAnother | InvalidManifest, _)
             | (_, []) => {

@@ -1,6 +1,6 @@
 //! A launch of a revision that the operator has rejected, and that a GitOps tool has applied since.
 
-use api::rejection::{ANNOTATION, HOLD_REJECTED, RETRY, Record};
+use resources::rejection::{ANNOTATION, HOLD_REJECTED, RETRY, Record};
 use serde_json::Value;
 
 use crate::record::TargetRecord;

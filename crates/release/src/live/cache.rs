@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use api::bedrock::image_version;
 use bedrock::ServiceKind;
 use engine::world::Pod;
+use resources::statefulset_rollout::image_version;
 
 use super::{
     AnyRollout, LiveBudget, LiveMetadata, LiveRollout, LiveStatefulsetRollout, LiveWorkload, PodSet,

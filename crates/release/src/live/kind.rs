@@ -39,7 +39,7 @@ impl ObjectKind {
             Self::StatefulSet => "statefulsets",
             Self::Deployment => "deployments",
             Self::PodDisruptionBudget => "poddisruptionbudgets",
-            Self::RolloutCheck => api::checks::PLURAL,
+            Self::RolloutCheck => resources::checks::PLURAL,
         }
     }
 }

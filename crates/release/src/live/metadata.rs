@@ -1,9 +1,9 @@
 //! What objects of all kinds have.
 
-use api::batches::names::{ORIGINAL_MIN_READY, ORIGINAL_PROGRESS_DEADLINE};
-use api::checks::CHECK_ANNOTATION;
-use api::slack::RELEASE_URL;
 use bedrock::{IDENTITY_ANNOTATION, ORDER_ANNOTATIONS, SERVICE_LABEL};
+use resources::checks::CHECK_ANNOTATION;
+use resources::rollout::names::{ORIGINAL_MIN_READY, ORIGINAL_PROGRESS_DEADLINE};
+use resources::slack::RELEASE_URL;
 use serde::Deserialize;
 use serde_json::{Value, json};
 

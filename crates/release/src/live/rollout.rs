@@ -1,16 +1,16 @@
-//! Sluice's own resources. [`api::progress`] reads their statuses.
+//! Sluice's own resources. [`resources::progress`] reads their statuses.
 
-use api::group::GroupStatus;
-use api::progress::{
-    Condition, PodProgress, RolloutProgress, StatefulsetRolloutProgress, Stranded,
-};
 use bedrock::ATTEMPT_ANNOTATION;
 use engine::Named;
 use engine::account::PodState;
+use engine::checks::CheckStatus;
 use engine::front::rollout::{self, StepState};
 use engine::front::statefulset_rollout::{self, ConditionKind};
-use engine::gate::CheckStatus;
 use engine::reason::Reason;
+use resources::group::GroupStatus;
+use resources::progress::{
+    Condition, PodProgress, RolloutProgress, StatefulsetRolloutProgress, Stranded,
+};
 use serde_json::Value;
 
 use super::metadata::time;
@@ -201,7 +201,7 @@ impl LiveObject for LiveRollout {
         let (progress, unreadable) = or_unreadable(RolloutProgress::read(object));
         let percent = |step: &Value| step["replicas"].as_str()?.strip_suffix('%')?.parse().ok();
         let steps: Box<[_]> =
-            items(&api::batches::settings_of(object)["steps"]).map(percent).collect();
+            items(&resources::rollout::settings_of(object)["steps"]).map(percent).collect();
         let current = (1..).zip(&steps).find(|(step, _)| *step == progress.step().unwrap_or(1));
         Self {
             common: RolloutCommon {
@@ -272,7 +272,7 @@ fn stable_revision(rollout: &Value) -> Option<Box<str>> {
     let status = &rollout["status"];
     // Another operator keeps no history.
     text(&status["history"]["finished"][0])
-        .or_else(|| text(&status[api::batches::release_field(status)]["stableRevision"]))
+        .or_else(|| text(&status[resources::rollout::release_field(status)]["stableRevision"]))
 }
 
 fn compares_with_finished(rollout: &Value) -> bool {

@@ -1,7 +1,7 @@
 //! A Deployment's `maxSurge`: the only part of its strategy that `bedrock.yaml` sets.
 
-use api::batches::names::DEPLOYMENT_STRATEGY;
 use bedrock::SURGE_ANNOTATION;
+use resources::rollout::names::DEPLOYMENT_STRATEGY;
 use serde_json::{Value, json};
 
 const DEFAULT_SURGE: &str = "25%";

@@ -1,6 +1,6 @@
 //! Recognises a Pod template although the API server has completed it.
 
-use api::canonical::fingerprint;
+use resources::canonical::fingerprint;
 use serde_json::Value;
 
 /// The [`template_hash`] of what the API server made of a release's template. If the receipt of the

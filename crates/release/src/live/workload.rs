@@ -1,12 +1,12 @@
 //! Kubernetes' own kinds: StatefulSets, Deployments and budgets.
 
-use api::batches::names::IN_PROGRESSING;
-use api::bedrock::pod_version;
-use api::canonical::fingerprint;
 use bedrock::VERSION_LABEL;
 use engine::reason::Reason;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::core::{Selector, SelectorExt};
+use resources::canonical::fingerprint;
+use resources::rollout::names::IN_PROGRESSING;
+use resources::statefulset_rollout::pod_version;
 use serde::Deserialize;
 use serde_json::Value;
 

@@ -2,7 +2,7 @@
 
 use bedrock::{OnFailure, Orchestration, Promotion};
 use engine::analysis::{Number, Reason, Verdict};
-use engine::gate::{CheckRecord, CheckStatus, PastLook};
+use engine::checks::{CheckRecord, CheckStatus, PastLook};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -139,9 +139,9 @@ impl super::LaunchPlan {
     }
 }
 
-impl From<api::checks::CheckSpec> for CheckDefinition {
+impl From<resources::checks::CheckSpec> for CheckDefinition {
     fn from(
-        api::checks::CheckSpec { name, query, divided_by, url, .. }: api::checks::CheckSpec,
+        resources::checks::CheckSpec { name, query, divided_by, url, .. }: resources::checks::CheckSpec,
     ) -> Self {
         Self { name, query, divided_by, url }
     }
@@ -167,7 +167,7 @@ impl From<Verdict> for CheckVerdict {
 }
 
 impl CheckView {
-    /// From a `status.check`, as [`api::progress`] reads it.
+    /// From a `status.check`, as [`resources::progress`] reads it.
     pub fn new(status: &CheckStatus, phase: Option<u8>) -> Self {
         Self {
             verdict: status.verdict.into(),

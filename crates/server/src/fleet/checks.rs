@@ -20,8 +20,8 @@ impl Fleet {
         spec: &Value,
     ) -> FoundChecks {
         let check = &json!({
-            "apiVersion": api::checks::API_VERSION,
-            "kind": api::checks::KIND,
+            "apiVersion": resources::checks::API_VERSION,
+            "kind": resources::checks::KIND,
             "metadata": {"name": name},
             "spec": spec,
         });

@@ -1,9 +1,9 @@
 //! Where each kind of object is served, and how a watch decodes it.
 
-use api::bedrock::StatefulsetRollout;
 use cluster::cached::{CachedBudget, Served};
 use cluster::watch::{Source, WatchUpdate, Watched};
 use release::live::{LiveObject, ObjectKind};
+use resources::statefulset_rollout::StatefulsetRollout;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -14,7 +14,7 @@ pub(super) fn source(kind: ObjectKind) -> Source {
         ObjectKind::StatefulsetRollout => {
             StatefulsetRollout::SOURCE.optional("statefulsetrollouts.bedrock.operator.slack.com")
         }
-        ObjectKind::Rollout => api::batches::Rollout::SOURCE,
+        ObjectKind::Rollout => resources::rollout::Rollout::SOURCE,
         ObjectKind::StatefulSet | ObjectKind::Deployment => {
             Source::of(kind.plural(), &["/apis/apps/v1"])
         }

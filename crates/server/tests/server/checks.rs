@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use api::checks::{CHECK_ANNOTATION, CLUSTER_ANNOTATION};
 use http::StatusCode;
 use release::ErrorCode;
 use release::model::ReasonCode::{
@@ -14,6 +13,7 @@ use release::model::ReleaseVerb::{Promote, Retry, Rollback};
 use release::model::{
     CheckVerdict, LaunchRequest, ReleaseState, ReleaseView, RetireRequest, VerbRequest,
 };
+use resources::checks::{CHECK_ANNOTATION, CLUSTER_ANNOTATION};
 use serde_json::{Value, json};
 
 use crate::freezes::freeze;
@@ -185,7 +185,7 @@ async fn a_check_of_somebody_else_is_replaced_only_once_it_is_handed_over() {
     let (kind, rig) = ("StatefulSet", Rig::start(&["a"]).await);
     let cluster = rig.cluster("a");
     rig.install(plain(kind, "v1", &["a"])).await;
-    let theirs = json!({"apiVersion": api::checks::API_VERSION, "kind": api::checks::KIND,
+    let theirs = json!({"apiVersion": resources::checks::API_VERSION, "kind": resources::checks::KIND,
         "metadata": {"name": "web-dev"},
         "spec": {"checks": [{"name": "theirs", "query": "sum(up)", "min": 1}]}});
     cluster.send("POST", "rolloutchecks", theirs).await;

@@ -1,8 +1,8 @@
 //! Plans, and what a launch refuses.
 
-use api::update_rules::UPDATE_LAST;
 use release::ErrorCode;
 use release::model::{LaunchRequest, ListQuery, ReasonCode, ReleaseState, ReleaseVerb, Show};
+use resources::update_rules::UPDATE_LAST;
 use serde_json::json;
 use server::Problem;
 
@@ -183,7 +183,7 @@ async fn removing_notify_settings_removes_the_slack_annotations() {
         rig.install(launch).await;
         let rollout = rig.cluster("a").get("rollouts/web-dev").await;
         let annotation = |key| rollout["metadata"]["annotations"][key].as_str();
-        assert_eq!([api::slack::CHANNEL, api::slack::LEVEL].map(annotation), expected);
+        assert_eq!([resources::slack::CHANNEL, resources::slack::LEVEL].map(annotation), expected);
     }
 }
 
@@ -224,5 +224,5 @@ async fn a_rollback_to_a_version_without_notify_settings_keeps_the_slack_channel
     rig.verb(&id, ReleaseVerb::Rollback).await;
     rig.until_all(&id, ReasonCode::RolledBack).await;
     let rollout = rig.cluster("a").get("rollouts/web-dev").await;
-    assert_eq!(rollout["metadata"]["annotations"][api::slack::CHANNEL], "#web");
+    assert_eq!(rollout["metadata"]["annotations"][resources::slack::CHANNEL], "#web");
 }

@@ -67,7 +67,8 @@ async fn tags(rig: &Rig, namespace: &str) -> String {
     let pods = send(&rig.cluster("a").client, "GET", &path, &Value::Null).await.unwrap();
     let pods = pods["items"].as_array().unwrap().iter();
     let staying = pods.filter(|pod| pod["metadata"]["deletionTimestamp"].is_null());
-    let mut tags: Vec<_> = staying.map(|pod| api::bedrock::pod_version(pod).version).collect();
+    let mut tags: Vec<_> =
+        staying.map(|pod| resources::statefulset_rollout::pod_version(pod).version).collect();
     tags.sort();
     tags.join(" ")
 }

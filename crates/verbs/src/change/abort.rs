@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use api::batches::names::ROLLBACK_IN_BATCH;
 use cluster::workload::{lowered_min_ready, raised_sets};
 use cluster::{Front, autoscaler};
 use engine::front::statefulset_rollout::Phase;
 use engine::history::{NoUndo, ReleaseHistory};
+use resources::rollout::names::ROLLBACK_IN_BATCH;
 use serde_json::Value;
 
 use super::rollback::{describe, in_batches, moves, no_stable, no_workload, unsupported};

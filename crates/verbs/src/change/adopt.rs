@@ -1,9 +1,9 @@
 //! `adopt`: creates the StatefulsetRollout for an existing StatefulSet, without restarting a Pod.
 
-use api::Severity;
-use api::bedrock::{Capabilities, validate};
 use cluster::{Front, Kind};
 use engine::quantity::Percent;
+use resources::Severity;
+use resources::statefulset_rollout::{Capabilities, validate};
 use serde_json::{Value, json};
 
 use crate::error::Missing;

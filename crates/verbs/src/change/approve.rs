@@ -1,12 +1,12 @@
 //! `approve`: approves the waiting step, or jumps to another one.
 
-use api::batches::traffic::Share;
-use api::batches::{BatchRelease, Rollout};
-use api::progress::{BatchReleaseProgress, Reported, RolloutProgress};
 use cluster::Front;
 use engine::front::Style;
 use engine::front::rollout::{Phase, StepState};
 use engine::reason::Reason;
+use resources::progress::{BatchReleaseProgress, Reported, RolloutProgress};
+use resources::rollout::traffic::Share;
+use resources::rollout::{BatchRelease, Rollout};
 use serde_json::json;
 
 use super::{Edit, checks};

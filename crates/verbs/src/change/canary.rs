@@ -1,12 +1,12 @@
 //! Removes the canary Deployment after an `abort` that the operator could not carry out.
 
-use api::batches::Rollout;
-use api::batches::engine::rollout::engine_rollout;
 use cluster::cached::meta::Meta;
 use cluster::workload::canary::copy;
 use cluster::workload::hand_back::is_aborted;
 use cluster::{Key, Kind};
 use engine::front::Style;
+use resources::rollout::Rollout;
+use resources::rollout::engine::rollout::engine_rollout;
 
 use super::retry_conflicts;
 use crate::facts::{decoded, stored};

@@ -1,11 +1,11 @@
 //! What the verbs do about a step's checks: waive them, retry them, or refuse to pass over their failure.
 
-use api::batches::Rollout;
-use api::bedrock::StatefulsetRollout;
-use api::progress::{RolloutProgress, StatefulsetRolloutProgress};
 use cluster::Front;
 use cluster::cached::event::one_line;
 use engine::quantity::Percent;
+use resources::progress::{RolloutProgress, StatefulsetRolloutProgress};
+use resources::rollout::Rollout;
+use resources::statefulset_rollout::StatefulsetRollout;
 
 use super::{Edit, approve, percent};
 use crate::facts::decoded;
@@ -72,7 +72,7 @@ pub(super) fn skip(
     let mut edit = if status.holds_step() || status.wanted().is_some() {
         // It names its step, so it waives no later one and needs no resourceVersion. With one it would
         // conflict with the approval, and the next attempt could find the next step.
-        let waiver = patch::annotate(found, &api::gate::skip(status, note));
+        let waiver = patch::annotate(found, &resources::step_check::skip(status, note));
         Edit::by(waiver, format!("goes on without the checks of {step}"))
     } else {
         Edit::none(format!(
@@ -92,5 +92,5 @@ pub(super) fn skip(
 /// Clears a failure that waits for a person.
 pub(super) fn retry(found: &FoundRollout, check: &CheckView) -> Edit {
     let message = format!("watches {} again, for a whole duration", check.step(found.front));
-    Edit::by(patch::annotate(found, &api::gate::retry(&check.status)), message)
+    Edit::by(patch::annotate(found, &resources::step_check::retry(&check.status)), message)
 }

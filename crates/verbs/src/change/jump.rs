@@ -1,10 +1,10 @@
 //! What a jump back cannot do: take requests off the new Pods when too few old ones are left.
 
-use api::batches::{Rollout, traffic};
 use cluster::Front;
 use engine::front::Style;
 use engine::reason::Reason;
 use engine::traffic::can_pin;
+use resources::rollout::{Rollout, traffic};
 
 use crate::Session;
 use crate::facts::decoded;

@@ -3,11 +3,11 @@
 //! The token is compared with the very objects that the verb decides on, and its write carries their
 //! resourceVersion. So nothing that was changed in between gets approved or rolled back unseen.
 
-use api::progress::{RolloutProgress, StatefulsetRolloutProgress};
 use engine::explain::Remedy;
 use engine::front::statefulset_rollout::Phase;
 use engine::quantity::Percent;
 use engine::reason::Reason;
+use resources::progress::{RolloutProgress, StatefulsetRolloutProgress};
 
 use super::rollback::{describe, moves};
 use super::{

@@ -1,7 +1,7 @@
 //! `pause`: no further Pod is moved until it is resumed.
 
-use api::bedrock::{ROLLBACK_ANNOTATION, RollbackMark};
 use cluster::Front;
+use resources::statefulset_rollout::{ROLLBACK_ANNOTATION, RollbackMark};
 use serde_json::json;
 
 use super::{Edit, spec};
@@ -13,7 +13,8 @@ pub(super) fn decide(found: &FoundRollout) -> Result<Edit, VerbError> {
     let message = format!("is pausing. To continue:\n  {}", found.command("resume"));
     match found.front {
         Front::StatefulsetRollout => {
-            let seen: api::bedrock::StatefulsetRollout = decoded(&found.raw, "statefulsetrollout")?;
+            let seen: resources::statefulset_rollout::StatefulsetRollout =
+                decoded(&found.raw, "statefulsetrollout")?;
             if seen.is_paused() {
                 return Ok(Edit::none("is paused already"));
             }

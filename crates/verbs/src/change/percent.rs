@@ -1,10 +1,10 @@
 //! `approve --percent`: sets how far a StatefulsetRollout goes.
 
-use api::bedrock::StatefulsetRollout;
-use api::progress::StatefulsetRolloutProgress;
 use cluster::Front;
 use engine::front::statefulset_rollout::Phase;
 use engine::quantity::Percent;
+use resources::progress::StatefulsetRolloutProgress;
+use resources::statefulset_rollout::StatefulsetRollout;
 use serde_json::json;
 
 use super::{Edit, checks};

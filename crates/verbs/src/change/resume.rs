@@ -1,9 +1,9 @@
 //! `resume`: continues a paused rollout.
 
-use api::batches::Rollout;
-use api::bedrock::StatefulsetRollout;
-use api::progress::StatefulsetRolloutProgress;
 use cluster::Front;
+use resources::progress::StatefulsetRolloutProgress;
+use resources::rollout::Rollout;
+use resources::statefulset_rollout::StatefulsetRollout;
 use serde_json::json;
 
 use super::{Edit, spec};

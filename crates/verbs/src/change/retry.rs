@@ -2,13 +2,13 @@
 //! A Rollout accepts the Nodes that its DaemonSet has lost, or gives up the turn that a failure keeps.
 //! After a rollback, both resources forget the rejected revision.
 
-use api::batches::Rollout;
-use api::progress::RolloutProgress;
-use api::rejection::{ANNOTATION, RETRY};
 use cluster::Front;
 use engine::front::rollout::ACCEPT_LOST_NODES;
 use engine::reason::Reason;
 use engine::rejection::Rejection;
+use resources::progress::RolloutProgress;
+use resources::rejection::{ANNOTATION, RETRY};
+use resources::rollout::Rollout;
 use serde_json::{Value, json};
 
 use super::{Edit, checks, spec};

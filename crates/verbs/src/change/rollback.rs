@@ -1,8 +1,8 @@
 //! Shared by `undo` and `abort`: refusals, and how a revision is described.
 
-use api::batches::names::ROLLBACK_IN_BATCH;
-use api::progress::RolloutProgress;
 use engine::front::rollout::Phase;
+use resources::progress::RolloutProgress;
+use resources::rollout::names::ROLLBACK_IN_BATCH;
 
 use crate::facts::revision::Revision;
 use crate::facts::workload::WorkloadFacts;

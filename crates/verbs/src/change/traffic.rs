@@ -1,12 +1,12 @@
 //! Restores a Rollout's Services and routes for an abort without the operator, through the operator's own
 //! [`Router`].
 
-use api::batches::Rollout;
 use cluster::ownership;
 use cluster::traffic::{Change, Objects, Part, Router, Write};
 use cluster::workload::difference;
 use engine::front::rollout::ConditionKind;
 use engine::traffic::{DEFAULT_GRACE, Routing, Targets, TrafficStatus};
+use resources::rollout::Rollout;
 use serde_json::{Value, json};
 
 use super::retry_conflicts;
@@ -51,13 +51,13 @@ pub(super) async fn withdraw(
     forget_share(session, found).await;
     // The operator may have recorded the end of a split without writing it.
     if routing.split.is_some() || closed.canary.is_some() {
-        let asked = api::batches::traffic::read(rollout).ok().flatten();
+        let asked = resources::rollout::traffic::read(rollout).ok().flatten();
         tokio::time::sleep(asked.map_or(DEFAULT_GRACE, |it| it.grace).unsigned_abs()).await;
     }
     let routing = Routing { pin: None, ..closed };
     route(session, found, rollout, &targets, &routing).await?;
     let left = TrafficStatus { targets, routing, ..TrafficStatus::default() };
-    let left = json!(api::batches::traffic::TrafficStatus::from(&left));
+    let left = json!(resources::rollout::traffic::TrafficStatus::from(&left));
     record(session, found, &difference(&found.raw["status"]["traffic"], &left)).await;
     Ok(())
 }

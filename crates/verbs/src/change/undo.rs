@@ -167,7 +167,9 @@ pub(super) fn by_percent<'a>(
     Ok(UndoPlan {
         workload,
         to,
-        from_version: asked.map(|now| api::bedrock::pod_version(now).version).unwrap_or_default(),
+        from_version: asked
+            .map(|now| resources::statefulset_rollout::pod_version(now).version)
+            .unwrap_or_default(),
         how: "at 100%",
         writes: vec![patch::restore(found, workload, to, false, rejects.as_ref())],
         warning: spec
@@ -191,7 +193,7 @@ pub(super) fn by_steps<'a>(
     refuse_held(found, workload, facts.held(), wanted)?;
     let current = workload.revision_of(workload.template());
     let to = target(found, workload, &facts.history(), current, wanted)?;
-    let from_version = api::bedrock::pod_version(workload.template()).version;
+    let from_version = resources::statefulset_rollout::pod_version(workload.template()).version;
     if facts.awaits_target() {
         // The status first: without it the template would begin a release through the steps.
         let mut writes = vec![patch::stable_revision(found, to.short_hash(workload.kind))];

@@ -1,12 +1,12 @@
 //! What Pods, Events and managed fields show. Unlike a status, they are current without the operator.
 
-use api::progress::BatchReleaseProgress;
 use cluster::cached::event::{self, CachedEvent};
 use cluster::cached::replica_set::replica_failure;
 use cluster::{FIELD_MANAGER, Front};
 use engine::explain::PodProblem;
 use engine::health::crash_loop;
 use jiff::Timestamp;
+use resources::progress::BatchReleaseProgress;
 use serde_json::Value;
 
 use crate::Session;
@@ -126,7 +126,7 @@ pub(super) fn author(workload: &WorkloadFacts) -> Option<String> {
 
 /// A note that points to the release platform which launched the rollout.
 pub(super) fn launch(found: &FoundRollout) -> Option<String> {
-    let url = found.raw["metadata"]["annotations"][api::slack::RELEASE_URL].as_str()?;
+    let url = found.raw["metadata"]["annotations"][resources::slack::RELEASE_URL].as_str()?;
     Some(format!("launched from {} (prefer to promote or roll back there)", event::one_line(url)))
 }
 

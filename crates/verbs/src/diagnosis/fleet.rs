@@ -1,11 +1,11 @@
 //! The commands for holds from outside the workload: Nodes, the group, and refused evictions.
 
-use api::update_rules::GROUP;
 use cluster::Kind;
 use engine::explain::{ObjectName, Remedy};
 use engine::quantity::IntOrPercent;
 use engine::reason::Reason;
 use engine::world::{Budget, BudgetLimit};
+use resources::update_rules::GROUP;
 use serde_json::{Value, json};
 
 use super::next::NextSteps;

@@ -6,10 +6,10 @@ mod fleet;
 mod next;
 mod traffic;
 
-use api::progress::{RolloutProgress, StatefulsetRolloutProgress};
 use engine::explain::Remedy;
 use engine::front::statefulset_rollout::ConditionKind;
 use engine::reason::Reason;
+use resources::progress::{RolloutProgress, StatefulsetRolloutProgress};
 use serde::Serialize;
 use serde_json::json;
 

@@ -1,7 +1,5 @@
 //! Turns remedies into commands.
 
-use api::checks::impossible_name;
-use api::update_rules::{ANNOTATIONS, GROUP, MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST, UpdateRules};
 use cluster::{Front, Kind};
 use engine::analysis::{self, Verdict};
 use engine::explain::Remedy;
@@ -10,6 +8,10 @@ use engine::quantity::IntOrPercent;
 use engine::reason::Reason;
 use engine::rollback::old_pods_down;
 use engine::world::BudgetLimit;
+use resources::checks::impossible_name;
+use resources::update_rules::{
+    ANNOTATIONS, GROUP, MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST, UpdateRules,
+};
 use serde_json::{Value, json};
 
 use super::NextStep;

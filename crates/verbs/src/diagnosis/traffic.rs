@@ -1,9 +1,9 @@
 //! The commands for what is wrong with a Rollout's traffic.
 
-use api::batches::Rollout;
-use api::batches::traffic::{self, Share};
 use engine::reason::Reason;
 use engine::traffic::{Targets, TrafficStatus};
+use resources::rollout::Rollout;
+use resources::rollout::traffic::{self, Share};
 
 use super::next::NextSteps;
 use crate::state::RolloutState;

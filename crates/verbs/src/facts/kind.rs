@@ -1,7 +1,7 @@
 //! Workload kinds as users write them. The kinds themselves are listed in [`cluster::kind`].
 
-use api::batches::WorkloadRef;
 use cluster::Kind;
+use resources::rollout::WorkloadRef;
 use serde_json::Value;
 
 /// The kind as kubectl writes it before a name.

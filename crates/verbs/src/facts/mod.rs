@@ -10,9 +10,9 @@ pub mod rollout;
 pub mod stored;
 pub mod workload;
 
-use api::bedrock::StatefulsetRollout;
 use engine::history::ReleaseHistory;
 use engine::rejection::Rejection;
+use resources::statefulset_rollout::StatefulsetRollout;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 

@@ -1,10 +1,10 @@
 //! Revisions of a workload: ControllerRevisions, and the ReplicaSets of a Deployment.
 
-use api::batches::names::{CONTROLLER_REVISION_HASH, POD_TEMPLATE_HASH};
-use api::bedrock::pod_version;
 use cluster::kind::RevisionSource;
 use cluster::{Kind, rollback};
 use jiff::Timestamp;
+use resources::rollout::names::{CONTROLLER_REVISION_HASH, POD_TEMPLATE_HASH};
+use resources::statefulset_rollout::pod_version;
 use serde_json::Value;
 
 /// Annotation of a ReplicaSet: the number of its revision.

@@ -1,13 +1,13 @@
 //! Reads the objects around a Rollout.
 
-use api::batches::names::STABLE_REVISION;
-use api::batches::{PlanError, Rollout, StepPlan};
-use api::progress::RolloutProgress;
 use cluster::Front;
 use engine::front::rollout::{ConditionKind, Phase};
 use engine::history::ReleaseHistory;
 use engine::reason::Reason;
 use engine::rejection::Rejection;
+use resources::progress::RolloutProgress;
+use resources::rollout::names::STABLE_REVISION;
+use resources::rollout::{PlanError, Rollout, StepPlan};
 use serde_json::Value;
 
 use super::revision::Revision;

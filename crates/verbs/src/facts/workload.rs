@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use api::batches::names::IN_PROGRESSING;
 use cluster::cached::meta::Meta;
 use cluster::cached::replica_set::fingerprint;
 use cluster::cached::{CachedBudget, CachedPod, CachedReplicaSet};
@@ -13,6 +12,7 @@ use cluster::{Key, Kind};
 use engine::world::Pod;
 use futures::try_join;
 use jiff::Timestamp;
+use resources::rollout::names::IN_PROGRESSING;
 use serde_json::{Value, json};
 
 use super::revision::Revision;
@@ -59,7 +59,9 @@ impl WorkloadFacts {
     ) -> Result<Option<Self>, VerbError> {
         let found = stored::find(session, kind, namespace, name).await?;
         let Some(raw) = found else { return Ok(None) };
-        let selector = escaped(&api::bedrock::convert::selector(raw.pointer("/spec/selector")));
+        let selector = escaped(&resources::statefulset_rollout::convert::selector(
+            raw.pointer("/spec/selector"),
+        ));
         let keeps = match kind.facts().owns {
             RevisionSource::ReplicaSets => "replicasets",
             RevisionSource::Pods | RevisionSource::Revisions => "controllerrevisions",
@@ -180,7 +182,9 @@ impl WorkloadFacts {
         let same =
             |one: &&Revision| !cluster::workload::template_differs(&wrapped(&one.template), &asked);
         // A revision has the API server's defaults; a StatefulsetRollout's template may lack them.
-        let defaulted = |one: &&Revision| api::bedrock::matches(&wrapped(&one.template), &asked);
+        let defaulted = |one: &&Revision| {
+            resources::statefulset_rollout::matches(&wrapped(&one.template), &asked)
+        };
         self.revisions.iter().find(same).or_else(|| self.revision(&self.update).filter(defaulted))
     }
 

@@ -1,10 +1,10 @@
 //! The view of a standalone BatchRelease.
 
-use api::batches::{BatchRelease, StepPlan};
-use api::progress::{BatchReleaseProgress, Reported};
 use cluster::Front;
 use engine::front::batch_release::{BatchState, Phase};
 use jiff::Timestamp;
+use resources::progress::{BatchReleaseProgress, Reported};
+use resources::rollout::{BatchRelease, StepPlan};
 use serde::Serialize;
 use serde_json::Value;
 

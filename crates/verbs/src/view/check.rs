@@ -2,7 +2,7 @@
 
 use cluster::Front;
 use engine::analysis::Verdict;
-use engine::gate::{CheckStatus, State};
+use engine::checks::{CheckStatus, State};
 use jiff::{SignedDuration, Timestamp};
 use kube::core::ObjectMeta;
 use serde::{Serialize, Serializer};
@@ -27,7 +27,7 @@ pub enum CheckRequest {
 impl CheckView {
     /// `meta` is the rollout's.
     pub fn of(status: CheckStatus, meta: &ObjectMeta) -> Self {
-        let request = api::gate::request(meta);
+        let request = resources::step_check::request(meta);
         let skips =
             request.skip == Some(status.watch.id()) && request.skip != status.inherited_skip;
         let retries = status.has_failed() && request.retry == Some(status.watch.since);
@@ -104,6 +104,6 @@ impl CheckRequest {
 
 impl Serialize for CheckView {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        api::gate::CheckStatus::from(&self.status).serialize(to)
+        resources::step_check::CheckStatus::from(&self.status).serialize(to)
     }
 }

@@ -14,12 +14,12 @@ pub mod workload;
 
 use std::fmt;
 
-use api::batches::BatchRelease;
-use api::progress::{Condition, Reported};
 use cluster::Front;
 use engine::Named;
 use engine::reason::Reason;
 use engine::rejection::Rejection;
+use resources::progress::{Condition, Reported};
+use resources::rollout::BatchRelease;
 use serde::{Serialize, Serializer};
 
 use self::batch::BatchSummary;

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use api::bedrock::StatefulsetRollout;
-use api::group::GroupStatus;
-use api::progress::{Reported, StatefulsetRolloutProgress};
-use api::rejection::RejectedStatus;
 use cluster::Front;
 use engine::account::PodState;
 use engine::front::statefulset_rollout::Phase;
 use engine::front::statefulset_rollout::plan::guard;
 use jiff::Timestamp;
+use resources::group::GroupStatus;
+use resources::progress::{Reported, StatefulsetRolloutProgress};
+use resources::rejection::RejectedStatus;
+use resources::statefulset_rollout::StatefulsetRollout;
 use serde::Serialize;
 
 use super::Blocked;
@@ -132,7 +132,9 @@ impl PercentSummary {
             group: status.group.clone().map(Box::new),
             stranded_replicas: stranded.as_ref().map(|it| it.count),
             domain: status.domain.clone(),
-            version: template.map(|one| api::bedrock::pod_version(one).version).unwrap_or_default(),
+            version: template
+                .map(|one| resources::statefulset_rollout::pod_version(one).version)
+                .unwrap_or_default(),
             rollout_identity: spec.rollout_identity().to_owned(),
             generation,
             observed_generation,

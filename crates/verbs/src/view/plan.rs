@@ -1,11 +1,11 @@
 //! The steps of a release: their sizes in Pods, their pauses and their state.
 
-use api::batches::traffic::Share;
-use api::batches::{Rollout, StepPause, StepPlan};
-use api::progress::BatchReleaseProgress;
 use cluster::Kind;
 use engine::front::Style;
 use engine::quantity::step_size;
+use resources::progress::BatchReleaseProgress;
+use resources::rollout::traffic::Share;
+use resources::rollout::{Rollout, StepPause, StepPlan};
 use serde::Serialize;
 
 use super::age::span;
@@ -103,7 +103,7 @@ pub fn steps(
 ) -> Vec<StepView> {
     let targets = size.map(|size| targets(plan, kind, size));
     let mut before = 0;
-    let view = |(index, asked): (usize, &api::batches::PlanStep)| {
+    let view = |(index, asked): (usize, &resources::rollout::PlanStep)| {
         let pods = targets.as_ref().and_then(|targets| targets.get(index).copied());
         let adds = pods.map(|pods| pods - before);
         before = pods.unwrap_or(before);

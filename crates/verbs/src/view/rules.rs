@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use api::update_rules::{MAX_UNAVAILABLE, PodSelector, UpdateRules};
+use resources::update_rules::{MAX_UNAVAILABLE, PodSelector, UpdateRules};
 use serde::Serialize;
 use serde_json::Value;
 

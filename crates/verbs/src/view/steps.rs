@@ -1,15 +1,15 @@
 //! The view of a Rollout.
 
-use api::batches::Rollout;
-use api::batches::traffic::Share;
-use api::bedrock::pod_version;
-use api::group::GroupStatus;
-use api::progress::{BatchReleaseProgress, Reported, RolloutProgress};
-use api::rejection::RejectedStatus;
 use cluster::workload::hand_back::is_aborted;
 use cluster::{Front, Kind};
 use engine::front::rollout::{BatchMessage, Phase, Reason, StepState};
 use jiff::Timestamp;
+use resources::group::GroupStatus;
+use resources::progress::{BatchReleaseProgress, Reported, RolloutProgress};
+use resources::rejection::RejectedStatus;
+use resources::rollout::Rollout;
+use resources::rollout::traffic::Share;
+use resources::statefulset_rollout::pod_version;
 use serde::Serialize;
 use serde_json::Value;
 

@@ -1,9 +1,9 @@
 //! A Rollout's traffic, in words.
 
-use api::progress::RolloutProgress;
 use engine::front::rollout::StepState;
 use engine::reason::Reason;
 use engine::traffic::Targets;
+use resources::progress::RolloutProgress;
 
 use crate::state::RolloutState;
 

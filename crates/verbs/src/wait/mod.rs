@@ -4,12 +4,12 @@ pub mod steps;
 
 use std::str::FromStr;
 
-use api::bedrock::StatefulsetRollout;
-use api::progress::StatefulsetRolloutProgress;
 use engine::account::PodState;
 use engine::front::statefulset_rollout::{ConditionKind, Phase};
 use engine::quantity::Percent;
 use engine::reason::Reason;
+use resources::progress::StatefulsetRolloutProgress;
+use resources::statefulset_rollout::StatefulsetRollout;
 
 use crate::view::Blocked;
 use crate::view::check::CheckView;

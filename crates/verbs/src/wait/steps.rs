@@ -1,8 +1,8 @@
 //! Checks the goals of a Rollout or a standalone BatchRelease.
 
-use api::batches::Rollout;
-use api::progress::RolloutProgress;
 use engine::front::rollout::{BatchState, StepState};
+use resources::progress::RolloutProgress;
+use resources::rollout::Rollout;
 use serde_json::Value;
 
 use super::{Goal, WaitState};

@@ -1,8 +1,8 @@
 //! Nodes, groups and leaks: what the views say, and what the verbs write.
 
-use api::update_rules::{GROUP, UPDATE_BY};
 use engine::explain::{ObjectName, Remedy};
 use fakeapi::{FakeApi, embedded, web};
+use resources::update_rules::{GROUP, UPDATE_BY};
 use serde_json::{Value, json};
 use verbs::activity::RolloutActivity;
 use verbs::change::offer::{Action, offers};

@@ -1,8 +1,8 @@
 //! What people see of a rejected revision, and what they can do about it.
 
-use api::rejection::{ANNOTATION, RETRY, Record};
 use cluster::workload::template_fingerprint;
 use fakeapi::{FakeApi, web};
+use resources::rejection::{ANNOTATION, RETRY, Record};
 use serde_json::{Value, json};
 use verbs::activity::RolloutActivity;
 use verbs::change::offer::{Action, offers};

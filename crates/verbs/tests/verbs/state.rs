@@ -1,5 +1,5 @@
-use api::batches::Rollout;
 use fakeapi::web::{deployment, deployment_done, healthy, rollout_at};
+use resources::rollout::Rollout;
 use serde_json::{Value, json};
 use verbs::state::RolloutState;
 

@@ -1,7 +1,7 @@
-use api::update_rules::{MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST, UpdateRules};
 use engine::explain::{ObjectName, Remedy};
 use fakeapi::FakeApi;
 use fakeapi::web::{deployment, rollout};
+use resources::update_rules::{MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST, UpdateRules};
 use serde_json::{Value, json};
 use verbs::find::find;
 use verbs::view::RolloutView;

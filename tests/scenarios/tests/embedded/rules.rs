@@ -24,7 +24,7 @@ fn every_test_that_is_named_exists() {
     let scenarios: BTreeSet<&str> = all().iter().map(|scenario| scenario.name).collect();
     let places = BTreeMap::from([
         ("engine", functions("crates/engine/tests")),
-        ("api", functions("crates/api")),
+        ("api", functions("crates/resources")),
         ("webhooks", functions("tests/scenarios/tests/embedded/webhooks")),
         ("rollouts", functions("tests/scenarios/tests/embedded/rollouts.rs")),
         ("releases", functions("tests/scenarios/tests/embedded/release.rs")),

@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use api::gate::{NOTE_ANNOTATION, SKIP_ANNOTATION};
 use controller::ControllerSettings;
 use fakeservices::Services;
+use resources::step_check::{NOTE_ANNOTATION, SKIP_ANNOTATION};
 use serde_json::{Value, json};
 use simulation::batches::kind::Kind;
 use simulation::batches::script::{self, Start};

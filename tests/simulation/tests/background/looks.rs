@@ -234,7 +234,8 @@ fn a_release_waits_for_the_definition_the_resource_and_a_working_query() {
         let _operator = operator(&harness, &services);
         release(&harness, 2, 50).await;
         expect_not_configured(&harness, "its CRD is missing").await;
-        let definition = api::crds().into_iter().find(|it| it.spec.names.kind == "RolloutCheck");
+        let definition =
+            resources::crds().into_iter().find(|it| it.spec.names.kind == "RolloutCheck");
         request(&harness, "POST", DEFINITIONS, json!(definition)).await;
         expect_not_configured(&harness, "does not exist").await;
         create_check(&harness, json!({"query": "cpu{$nodes}"})).await;

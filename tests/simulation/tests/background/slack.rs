@@ -55,7 +55,7 @@ async fn begin_release(harness: &Harness, canary: Value) {
     request(harness, "POST", SETS, set).await;
     let rollout = json!({
         "apiVersion": "rollouts.kruise.io/v1beta1", "kind": "Rollout",
-        "metadata": {"name": "web", "annotations": {api::slack::CHANNEL: CHANNEL}},
+        "metadata": {"name": "web", "annotations": {resources::slack::CHANNEL: CHANNEL}},
         "spec": {
             "workloadRef": {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "web"},
             "strategy": {"canary": canary},
@@ -178,7 +178,7 @@ fn a_release_that_ends_early_says_how() {
         (ROLLOUTS, json!({"spec": {"disabled": true}}), &["was disabled"]),
         (
             ROLLOUTS,
-            json!({"metadata": {"annotations": {api::slack::LEVEL: "none"}}}),
+            json!({"metadata": {"annotations": {resources::slack::LEVEL: "none"}}}),
             &["turned off"],
         ),
     ];

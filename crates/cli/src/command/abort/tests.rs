@@ -1,7 +1,7 @@
-use api::batches::names::{ROLLBACK_IN_BATCH, SKIP_STEPS};
 use fakeapi::FakeApi;
 use fakeapi::embedded::{embedded, path, release, rollout as rollout_of, workload};
 use fakeapi::web::{deployment, deployment_done, healthy, rollout, rollout_at};
+use resources::rollout::names::{ROLLBACK_IN_BATCH, SKIP_STEPS};
 use serde_json::{Value, json};
 
 use super::*;
@@ -59,7 +59,7 @@ async fn a_rollout_by_percent_goes_back_whole_and_keeps_its_settings() {
     let paths: Vec<&Value> = patch.as_array().unwrap().iter().map(|it| &it["path"]).collect();
     assert_eq!(paths[1..], ["/spec/statefulset/spec/template", "/metadata/annotations"]);
     let mark = patch[2]["value"]["sluice.dev/rollback"].as_str().unwrap();
-    let mark: api::bedrock::RollbackMark = serde_json::from_str(mark).unwrap();
+    let mark: resources::statefulset_rollout::RollbackMark = serde_json::from_str(mark).unwrap();
     assert_eq!((&*mark.revision, mark.generation, mark.despite_pause), ("tester-aaa", 4, false));
 }
 

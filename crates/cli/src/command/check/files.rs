@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use api::checks::{API_VERSION, KIND, RolloutCheck};
 use engine::analysis::Spec;
+use resources::checks::{API_VERSION, KIND, RolloutCheck};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -35,7 +35,7 @@ pub(super) fn rollout_check(path: &Path) -> Result<ValidCheck, Failure> {
     let file = [(manifests::name(path), manifests::read(path).map_err(as_usage)?)];
     crate::command::lint::require_valid(&file).map_err(as_usage)?;
     let [(name, text)] = file;
-    let mut objects = api::parse(&text).unwrap_or_default();
+    let mut objects = resources::parse(&text).unwrap_or_default();
     objects.retain(|object| object["apiVersion"] == API_VERSION && object["kind"] == KIND);
     match objects.as_slice() {
         [one] => ValidCheck::of(one),

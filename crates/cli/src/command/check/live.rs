@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use api::checks::{CHECK_ANNOTATION, LookReport, impossible_name};
 use engine::analysis::{Answer, Check, Query, Source, Spec, Step, Variables, judge};
 use futures::future::join_all;
 use jiff::Timestamp;
 use prometheus::{History, Question, Range, Sources, latest_look};
+use resources::checks::{CHECK_ANNOTATION, LookReport, impossible_name};
 use serde::Serialize;
 use verbs::find::find;
 use verbs::name::RolloutName;

@@ -13,11 +13,11 @@ mod tests;
 use std::io;
 use std::path::PathBuf;
 
-use api::checks::{LookReport, preset_names};
 use clap::builder::PossibleValuesParser;
 use engine::analysis::Verdict;
 use operator::flags::CheckFlags;
 use outbound::ExtraRoots;
+use resources::checks::{LookReport, preset_names};
 use verbs::name::RolloutName;
 
 use crate::connection::ConnectionArgs;

@@ -1,7 +1,7 @@
 //! `--queries` and `--preset`: the checks as they would be written without presets, ready to copy and change.
 
-use api::checks::{CheckSpec, RolloutCheckSpec, Worse};
 use engine::analysis::{self, Check, Rule, Tolerance};
+use resources::checks::{CheckSpec, RolloutCheckSpec, Worse};
 use serde_json::json;
 
 use super::files::ValidCheck;
@@ -17,7 +17,7 @@ pub(super) fn print(check: &ValidCheck, format: PlainFormat, out: &mut Out) -> C
     let checks = written.expanded_checks().into_iter().zip(&check.spec.checks);
     let checks = checks.map(|(expanded, check)| without_preset(expanded, check)).collect();
     let spec = RolloutCheckSpec { checks, range_seconds: None, ..written.clone() };
-    out.document(format.into(), &spec, |_| api::to_yaml(&spec)).map_err(Failure::Output)?;
+    out.document(format.into(), &spec, |_| resources::to_yaml(&spec)).map_err(Failure::Output)?;
     Ok(Exit::Done)
 }
 

@@ -23,7 +23,7 @@ pub(super) async fn write(
     let pods = PodsFile::until(step, at.max(first_look));
     let pods = serde_json::to_string_pretty(&pods).expect("times and names are JSON");
     let mut files = vec![
-        ("-f ".to_owned(), "check.yaml".to_owned(), api::to_yaml(&check.manifest)),
+        ("-f ".to_owned(), "check.yaml".to_owned(), resources::to_yaml(&check.manifest)),
         ("--pods ".to_owned(), "pods.json".to_owned(), pods + "\n"),
     ];
     // A replay takes every look, and would judge the earlier ones by what is left of their windows.

@@ -65,7 +65,7 @@ fn step_files(name: &str, text: &impl ToString) -> TempDir {
     let directory = tempfile::tempdir().unwrap();
     let checks = manifest(&json!([cpu(), {"name": "smoke", "url": "http://smoke.invalid"}]));
     for (name, text) in [
-        ("check.yaml", api::to_yaml(&checks)),
+        ("check.yaml", resources::to_yaml(&checks)),
         ("pods.json", pods("12:20:00").to_string()),
         ("cpu.json", body("1").to_string()),
         (name, text.to_string()),
@@ -104,7 +104,7 @@ async fn each_verdict_and_each_bad_file_has_its_exit_code() {
     let error = json!({"status": "error", "errorType": "bad_data", "error": "parse error"});
     let changed = |from, to| pods("12:20:00").to_string().replace(from, to);
     let with = |key: &str| pods("12:20:00").to_string().replacen('{', &format!("{{{key},"), 1);
-    let one = api::to_yaml(&manifest(&json!([cpu()])));
+    let one = resources::to_yaml(&manifest(&json!([cpu()])));
     for (name, text, code, expect) in [
         ("cpu.json", format!("\u{feff}{}", body("1")), 0, "Passed at 2026-11-29T12:13:00Z"),
         ("cpu.json", body("NaN").to_string(), 3, "Inconclusive (NoData)"),

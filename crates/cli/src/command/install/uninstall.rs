@@ -5,12 +5,12 @@
 
 mod removal;
 
-use api::batches::WorkloadRef;
-use api::batches::names::{
-    CANARY_DEPLOYMENT, CANARY_STYLE, CONTROL_INFO, IN_PROGRESSING, WORKLOAD_TYPE,
-};
 use cluster::Kind;
 use operator::manifests::Install;
+use resources::rollout::WorkloadRef;
+use resources::rollout::names::{
+    CANARY_DEPLOYMENT, CANARY_STYLE, CONTROL_INFO, IN_PROGRESSING, WORKLOAD_TYPE,
+};
 use serde::Serialize;
 use serde_json::Value;
 use verbs::commands::Commands;

@@ -4,7 +4,7 @@ use super::{LintReport, LocatedFinding};
 
 /// Goes by the keys, since standard input has no name, and by the name if they are misspelt.
 pub(crate) fn is_bedrock(file: &str, text: &str) -> bool {
-    let documents = api::parse(text).unwrap_or_default();
+    let documents = resources::parse(text).unwrap_or_default();
     let has = |key| documents.iter().any(|document| document.get(key).is_some());
     !has("apiVersion") && (has("services") || file.ends_with("bedrock.yaml"))
 }
@@ -15,7 +15,7 @@ pub(super) fn lint(file: &str, text: &str, report: &mut LintReport) {
         Err(errors) => ("error", errors),
     };
     // A file with mistakes has services too.
-    let documents = api::parse(text).unwrap_or_default();
+    let documents = resources::parse(text).unwrap_or_default();
     let services = documents.iter().filter_map(|it| Some(it["services"].as_object()?.len()));
     *report.services.get_or_insert(0) += services.sum::<usize>();
     report.remarks.extend(findings.into_iter().map(|finding| LocatedFinding {

@@ -79,7 +79,7 @@ mod tests {
         });
         let budgets = limits.iter().flat_map(|limit| {
             let head = "kind: PodDisruptionBudget\nmetadata: {name: db}";
-            api::parse(&format!("{head}\nspec: {{selector: {{}}, {limit}}}")).unwrap()
+            resources::parse(&format!("{head}\nspec: {{selector: {{}}, {limit}}}")).unwrap()
         });
         let objects: Vec<Value> = workloads.chain(budgets).collect();
         block(kind, &in_files(&objects[0], &objects)).is_some()

@@ -4,10 +4,10 @@
 
 use std::collections::BTreeSet;
 
-use api::Finding;
-use api::batches::settings_of;
-use api::checks::{CHECK_ANNOTATION, KIND, RolloutCheckSpec};
 use cluster::Front;
+use resources::Finding;
+use resources::checks::{CHECK_ANNOTATION, KIND, RolloutCheckSpec};
+use resources::rollout::settings_of;
 use serde::Deserialize;
 use serde_json::Value;
 

@@ -1,11 +1,11 @@
 //! Checks a Rollout's steps against the replicas of its workload.
 
-use api::Finding;
-use api::batches::traffic::Share;
-use api::batches::{Rollout, StepPause, StepPlan, WorkloadRef, settings_of, to_stored};
 use cluster::Kind;
 use engine::front::Style;
 use engine::quantity::IntOrPercent;
+use resources::Finding;
+use resources::rollout::traffic::Share;
+use resources::rollout::{Rollout, StepPause, StepPlan, WorkloadRef, settings_of, to_stored};
 use serde_json::Value;
 use verbs::facts::kind;
 use verbs::facts::steps::plan;
@@ -25,7 +25,9 @@ pub(super) fn check(rollout: &Value, objects: &[Value]) -> Vec<Finding> {
     let (Some(kind), Ok(plan)) = (kind::of(&seen.spec.workload_ref), plan(&seen)) else {
         return Vec::new();
     };
-    if kind.is_on_nodes() || api::bedrock::denies(&fields::workload(kind, workload)) {
+    if kind.is_on_nodes()
+        || resources::statefulset_rollout::denies(&fields::workload(kind, workload))
+    {
         // The number of Pods is unknown.
         return Vec::new();
     }
@@ -78,7 +80,7 @@ pub(in crate::command) fn workload_of<'a>(
 pub(super) fn workload(kind: Kind, object: &Value, objects: &[Value]) -> Vec<Finding> {
     let mut findings = fields::workload(kind, object);
     findings.extend(blocked(kind, object, "spec.selector", objects));
-    findings.extend(api::update_rules::misplaced(object, ""));
+    findings.extend(resources::update_rules::misplaced(object, ""));
     findings
 }
 

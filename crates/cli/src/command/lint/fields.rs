@@ -4,12 +4,12 @@
 
 use std::sync::LazyLock;
 
-use api::structural::{check_field, suggestion};
-use api::update_rules::{ANNOTATIONS, UpdateRules};
-use api::{Finding, FindingKind, Severity};
 use cluster::Kind;
 use k8s_openapi::api::apps::v1::{DaemonSetSpec, DeploymentSpec, StatefulSetSpec};
 use k8s_openapi::api::policy::v1::PodDisruptionBudgetSpec;
+use resources::structural::{check_field, suggestion};
+use resources::update_rules::{ANNOTATIONS, UpdateRules};
+use resources::{Finding, FindingKind, Severity};
 use schemars::JsonSchema;
 use schemars::generate::SchemaSettings;
 use serde_json::{Value, json};
@@ -130,7 +130,7 @@ fn count(object: &Value, path: &str, findings: &mut Vec<Finding>) {
     let reported = findings.iter().any(|it| it.path == path);
     if !value.is_null()
         && !reported
-        && let Err(error) = api::batches::count(value)
+        && let Err(error) = resources::rollout::count(value)
     {
         let quoted = value.as_str().is_some_and(|text| text.parse::<u32>().is_ok());
         let remedy = if quoted { "; leave out the quotes" } else { "" };
@@ -178,7 +178,7 @@ mod tests {
     use super::*;
 
     fn findings(kind: Kind, spec: &str) -> String {
-        let object = api::parse(&format!("spec: {{{spec}}}")).unwrap().remove(0);
+        let object = resources::parse(&format!("spec: {{{spec}}}")).unwrap().remove(0);
         workload(kind, &object).iter().map(ToString::to_string).collect()
     }
 
@@ -195,7 +195,7 @@ mod tests {
                 ("template: {spec: {containers: [{env: [{value: 80}]}]}}", "put quotes around it"),
             ] {
                 let unknown = kind == Kind::DaemonSet && spec.starts_with("replica");
-                let expect = if unknown { api::structural::UNKNOWN_FIELD } else { expect };
+                let expect = if unknown { resources::structural::UNKNOWN_FIELD } else { expect };
                 let found = findings(kind, &spec.replace("STRATEGY", strategy));
                 assert!(
                     found.starts_with("error") && found.contains(expect),

@@ -1,9 +1,9 @@
 //! Whether an object is ours to check.
 
-use api::batches::Version;
-use api::batches::names::GROUP;
-use api::checks;
 use cluster::{Front, Kind};
+use resources::checks;
+use resources::rollout::Version;
+use resources::rollout::names::GROUP;
 use serde_json::Value;
 
 /// How `lint` treats an object.

@@ -14,10 +14,10 @@ mod tests;
 
 use std::path::PathBuf;
 
-use api::batches::{self, WorkloadClaim};
-use api::bedrock::{Capabilities, denies, validate};
-use api::{ParseError, locate};
 use cluster::Kind;
+use resources::rollout::{self, WorkloadClaim};
+use resources::statefulset_rollout::{Capabilities, denies, validate};
+use resources::{ParseError, locate};
 use serde_json::Value;
 
 use self::kind::{ManifestKind, kind, workload_kind};
@@ -63,14 +63,14 @@ pub(crate) fn run(flags: &LintArgs, out: &mut Out) -> CommandResult {
 
 /// Name and text of each file; what is in one is known when another is checked.
 fn lint_all(files: &[(String, String)]) -> LintReport {
-    let parsed = files.iter().filter_map(|(_, text)| api::parse(text).ok());
+    let parsed = files.iter().filter_map(|(_, text)| resources::parse(text).ok());
     let objects: Vec<Value> = parsed.flatten().collect();
     let claims: Vec<WorkloadClaim> = objects
         .iter()
         .filter(|one| one["kind"] == "Rollout")
         .filter_map(WorkloadClaim::of)
         .collect();
-    let stored = objects.iter().filter_map(|it| batches::to_stored(it).ok());
+    let stored = objects.iter().filter_map(|it| rollout::to_stored(it).ok());
     let managed = stored.filter_map(|it| cross::workload_of(&it, &objects)).collect();
     let manifests = Manifests { objects: &objects, claims: &claims, managed };
     let mut report = LintReport::default();
@@ -101,7 +101,7 @@ fn lint(file: &str, text: &str, manifests: &Manifests<'_>, report: &mut LintRepo
         path: String::new(),
         message,
     };
-    let objects = match api::parse(text) {
+    let objects = match resources::parse(text) {
         Ok(objects) => objects,
         Err(ParseError::Malformed { line, column, message }) => {
             let number = |n: u64| usize::try_from(n).unwrap_or(1);
@@ -110,7 +110,7 @@ fn lint(file: &str, text: &str, manifests: &Manifests<'_>, report: &mut LintRepo
         }
         Err(error) => return report.remarks.push(remark((1, 1), error.to_string())),
     };
-    let parts = api::parse::parts(text);
+    let parts = resources::parse::parts(text);
     let places: Vec<_> = parts
         .iter()
         .flat_map(|part| locate::objects(part.text).into_iter().map(move |it| (part, it)))
@@ -129,7 +129,7 @@ fn lint(file: &str, text: &str, manifests: &Manifests<'_>, report: &mut LintRepo
             }
             ManifestKind::Check => {
                 report.checks += 1;
-                let mut findings = api::checks::validate(object);
+                let mut findings = resources::checks::validate(object);
                 findings.extend(checks::unused(object, manifests.objects));
                 findings.extend(checks::steps(object, manifests.objects));
                 findings
@@ -161,7 +161,7 @@ fn lint(file: &str, text: &str, manifests: &Manifests<'_>, report: &mut LintRepo
     }
 }
 
-fn of_percent(object: &Value, objects: &[Value]) -> Vec<api::Finding> {
+fn of_percent(object: &Value, objects: &[Value]) -> Vec<resources::Finding> {
     let mut findings = validate(object, &Capabilities::default());
     let mut more = fields::rollout(object);
     // The CRD describes a few Pod fields too.
@@ -177,7 +177,7 @@ fn of_percent(object: &Value, objects: &[Value]) -> Vec<api::Finding> {
     findings
 }
 
-fn of_other(object: &Value, manifests: &Manifests<'_>) -> Vec<api::Finding> {
+fn of_other(object: &Value, manifests: &Manifests<'_>) -> Vec<resources::Finding> {
     match workload_kind(object) {
         Some(kind) if manifests.managed.contains(&object) => {
             cross::workload(kind, object, manifests.objects)
@@ -203,14 +203,14 @@ pub(super) fn require_valid(files: &[(String, String)]) -> Result<Vec<String>, F
 }
 
 /// A Rollout or BatchRelease, beside the others of the files.
-fn of_batches(object: &Value, manifests: &Manifests<'_>) -> Vec<api::Finding> {
-    let stored = batches::to_stored(object).ok();
-    let context = batches::ValidationContext {
+fn of_batches(object: &Value, manifests: &Manifests<'_>) -> Vec<resources::Finding> {
+    let stored = rollout::to_stored(object).ok();
+    let context = rollout::ValidationContext {
         others: manifests.claims,
         workload: stored.as_ref().and_then(|it| cross::workload_of(it, manifests.objects)),
-        ..batches::ValidationContext::default()
+        ..rollout::ValidationContext::default()
     };
-    let mut findings = batches::validate(object, &context);
+    let mut findings = rollout::validate(object, &context);
     findings.extend(fields::rollout(object));
     if !denies(&findings) && object["kind"] == "Rollout" {
         findings.extend(cross::check(object, manifests.objects));
@@ -219,7 +219,7 @@ fn of_batches(object: &Value, manifests: &Manifests<'_>) -> Vec<api::Finding> {
         findings.extend(stored.iter().flat_map(rules::check));
     }
     // The webhook keeps the wording of OpenKruise, which has no remedy.
-    for finding in findings.iter_mut().filter(|it| it.kind == api::FindingKind::InvalidSize) {
+    for finding in findings.iter_mut().filter(|it| it.kind == resources::FindingKind::InvalidSize) {
         finding.message.push_str("; write it like 5 or 20%, without quotes or spaces");
     }
     findings

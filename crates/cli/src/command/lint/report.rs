@@ -60,7 +60,7 @@ pub(super) fn words(report: &LintReport, paint: Paint) -> String {
     let of = |severity| {
         counted(report.remarks.iter().filter(|one| one.severity == severity).count(), severity)
     };
-    let checks = (report.checks > 0).then(|| counted(report.checks, api::checks::KIND));
+    let checks = (report.checks > 0).then(|| counted(report.checks, resources::checks::KIND));
     let services = report.services.map(|it| counted(it, "service"));
     let mut all: Vec<String> = checks.into_iter().chain(services).collect();
     if report.rollouts > 0 || all.is_empty() {

@@ -1,12 +1,12 @@
 //! Checks a Rollout's routing against the objects in the files, as the operator would.
 
-use api::Finding;
-use api::batches::names::CANARY_DEPLOYMENT;
-use api::batches::{Rollout, to_stored, traffic};
 use cluster::cached::labels::Labels;
 use cluster::traffic::review::{Review, SCRIPTS, SCRIPTS_NAMESPACE, Surroundings, Workload};
 use cluster::traffic::{Objects, Part, Router};
 use engine::traffic::Split;
+use resources::Finding;
+use resources::rollout::names::CANARY_DEPLOYMENT;
+use resources::rollout::{Rollout, to_stored, traffic};
 use serde::Deserialize;
 use serde_json::Value;
 use verbs::facts::workload::replicas;

@@ -1,8 +1,8 @@
 //! Warns of what the annotations for order and groups cannot do. The webhook admits these without a word.
 
-use api::Finding;
-use api::update_rules::GROUP;
 use cluster::Kind;
+use resources::Finding;
+use resources::update_rules::GROUP;
 use serde_json::Value;
 use verbs::{caveat, group};
 
@@ -25,7 +25,7 @@ pub(super) fn check(rollout: &Value) -> Vec<Finding> {
 
 #[cfg(test)]
 mod tests {
-    use api::update_rules::{UPDATE_BY, UPDATE_LAST};
+    use resources::update_rules::{UPDATE_BY, UPDATE_LAST};
     use serde_json::json;
 
     use super::super::require_valid;

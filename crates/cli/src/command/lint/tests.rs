@@ -150,7 +150,7 @@ fn a_saved_status_does_not_matter() {
 
 #[test]
 fn findings_are_located_in_json_streams_and_typed_lists() {
-    let objects = api::parse(ROLLOUT).unwrap();
+    let objects = resources::parse(ROLLOUT).unwrap();
     let list = r#"{"apiVersion": "apps/v1", "kind": "DeploymentList", "items": [{},
             {"metadata": {"name": "web", "namespace": "shop"}, "spec": {"replica": 5}}]}"#;
     check(&format!("{}\n{list}", objects[0]), &["a.yaml:3:73: error: spec.replica:"]);

@@ -1,9 +1,9 @@
 //! What a rollout's checks do at each of its steps, and the time that they add.
 
-use api::batches::traffic::Share;
-use api::checks::{CHECK_ANNOTATION, KIND, RolloutCheck};
 use engine::analysis::{Exception, Forecast, Routing, Spec, StepShape, forecast};
 use engine::front::Style;
+use resources::checks::{CHECK_ANNOTATION, KIND, RolloutCheck};
+use resources::rollout::traffic::Share;
 use serde::Serialize;
 use serde_json::Value;
 use verbs::view::plan::StepView;
@@ -160,7 +160,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn the_time_comes_from_the_files_or_else_from_the_cluster() {
         let example =
-            api::parse(include_str!("../../../../../examples/rolloutcheck.yaml")).unwrap();
+            resources::parse(include_str!("../../../../../examples/rolloutcheck.yaml")).unwrap();
         let mut short = example[0].clone();
         short["spec"] = json!({"durationSeconds": 60, "warmUpSeconds": 0,
             "checks": [{"name": "cpu", "query": "cpu{$pods}"}]});

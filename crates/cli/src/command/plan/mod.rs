@@ -113,7 +113,7 @@ async fn of_name(flags: &PlanArgs, name: &RolloutName, out: &mut Out) -> Command
 async fn of_files(flags: &PlanArgs, out: &mut Out) -> CommandResult {
     let files = crate::manifests::read_all(&flags.filename, flags.recursive)?;
     let mut objects: Vec<Value> =
-        files.iter().flat_map(|(_, text)| api::parse(text)).flatten().collect();
+        files.iter().flat_map(|(_, text)| resources::parse(text)).flatten().collect();
     if let Some(namespace) = &flags.connection.namespace {
         default_namespace(&mut objects, namespace);
     }
@@ -175,7 +175,7 @@ async fn of_manifest(
         let group = group::planned(&stored, objects, Some(&session)).await;
         return print_percent(flags, &planned.with(checks, group), out);
     }
-    let mut stored = api::batches::to_stored(&manifest)
+    let mut stored = resources::rollout::to_stored(&manifest)
         .map_err(|error| Failure::Failed(format!("rollout {name}: {error}")))?;
     let mut objects = objects.to_vec();
     let mut cluster = None;

@@ -19,7 +19,7 @@ pub(super) fn run(flags: &PlanArgs, name: &str, text: &str, out: &mut Out) -> Co
     launch.assumed.iter().for_each(|what| print_error(&format!("note: {what}")));
     let objects: Vec<&Value> = launch.services.iter().flat_map(|(it, _)| it.all()).collect();
     if flags.output == PlainFormat::Yaml {
-        let documents: Vec<String> = objects.iter().map(api::to_yaml).collect();
+        let documents: Vec<String> = objects.iter().map(resources::to_yaml).collect();
         out.text(&documents.join("---\n"))?;
     } else {
         let list = json!({"apiVersion": "v1", "kind": "List", "items": objects});

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use api::batches::StepPlan;
-use api::batches::names::DEPLOYMENT_STRATEGY;
-use api::update_rules::UpdateRules;
 use cluster::Kind;
 use cluster::cached::CachedBudget;
 use cluster::workload::min_ready_pace;
 use engine::front::Style;
 use engine::mover::replica_sets::Bounds;
 use engine::quantity::IntOrPercent;
+use resources::rollout::StepPlan;
+use resources::rollout::names::DEPLOYMENT_STRATEGY;
+use resources::update_rules::UpdateRules;
 use serde_json::Value;
 use verbs::view;
 
@@ -69,7 +69,7 @@ fn own_order(kind: Option<Kind>) -> &'static str {
 
 /// A number of Pods, or a share of them, in a field that has a default.
 fn count(value: &Value, default: IntOrPercent) -> IntOrPercent {
-    api::batches::count(value).unwrap_or(default)
+    resources::rollout::count(value).unwrap_or(default)
 }
 
 /// `maxSurge` and `maxUnavailable` of a Deployment: of a release in between, as they were before it.

@@ -5,7 +5,6 @@ mod text;
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::bedrock::{Desired, drift, immutable_changes};
 use cluster::cached::CachedBudget;
 use cluster::{Caches, Clock, Front, Key, Kind};
 use engine::analysis::StepShape;
@@ -15,6 +14,7 @@ use engine::front::statefulset_rollout::plan::{Plan, plan, return_to};
 use engine::reason::Reason;
 use engine::world::{Budget, Settings};
 use futures::future::join_all;
+use resources::statefulset_rollout::{Desired, drift, immutable_changes};
 use serde::Serialize;
 use serde_json::{Value, json};
 use verbs::facts::workload::WorkloadFacts;
@@ -360,7 +360,8 @@ mod tests {
         for (selector, expect) in
             [("role=primry", "none of the 3 Pods"), ("app=web", "all 3 Pods"), ("a b", "Invalid:")]
         {
-            rollout["metadata"]["annotations"] = json!({api::update_rules::UPDATE_LAST: selector});
+            rollout["metadata"]["annotations"] =
+                json!({resources::update_rules::UPDATE_LAST: selector});
             let plan = planned(&session, &rollout, &[]).await.unwrap();
             assert_eq!(plan.returns_to.as_deref(), stable["status"]["updateRevision"].as_str());
             assert!(plan.order.is_empty(), "{plan:?}");

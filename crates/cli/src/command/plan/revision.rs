@@ -1,6 +1,6 @@
 //! Recognises an earlier revision in the template of a manifest.
 
-use api::bedrock::{drift, matches};
+use resources::statefulset_rollout::{drift, matches};
 use serde_json::{Value, json};
 
 /// The fields of a Pod template that the API server fills in.

@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use api::batches::{Rollout, StepPlan, ValidationContext, WorkloadRef, traffic, validate};
-use api::progress::RolloutProgress;
-use api::update_rules::UpdateRules;
 use cluster::Kind;
 use cluster::cached::CachedBudget;
 use engine::analysis::StepShape;
 use engine::front::Style;
+use resources::progress::RolloutProgress;
+use resources::rollout::{Rollout, StepPlan, ValidationContext, WorkloadRef, traffic, validate};
+use resources::update_rules::UpdateRules;
 use serde::Serialize;
 use serde_json::Value;
 use verbs::Session;
@@ -345,7 +345,7 @@ pub(super) fn render(plan: &StepsPlan, paint: Paint, room: usize) -> String {
 #[cfg(test)]
 mod tests {
 
-    use api::batches::names::DEPLOYMENT_STRATEGY;
+    use resources::rollout::names::DEPLOYMENT_STRATEGY;
     use serde_json::json;
 
     use super::*;
@@ -392,7 +392,7 @@ mod tests {
 
     #[test]
     fn annotations_set_order_and_bounds_or_block_where_a_partition_decides() {
-        let objects = api::parse(include_str!("../../../../../examples/rollout-zones.yaml"));
+        let objects = resources::parse(include_str!("../../../../../examples/rollout-zones.yaml"));
         let [mut set, mut rollout] = objects.unwrap().try_into().unwrap();
         rollout["status"] = json!({"domain": "zone-b"});
         let plan = |set: &Value| {
@@ -413,7 +413,7 @@ mod tests {
             include_str!("../../../../../examples/traffic-blue-green.yaml"),
         ]
         .map(|example| {
-            let objects = api::parse(example).unwrap();
+            let objects = resources::parse(example).unwrap();
             let workload = objects.first();
             let source = ReplicaSource { workload, replicas: None, release: None, labels: &[] };
             let planned = planned(objects.last().unwrap(), &source, None, &[]).unwrap();
@@ -425,7 +425,7 @@ mod tests {
     #[test]
     fn bounds_under_min_ready_seconds_are_the_users_and_not_the_window() {
         let workload = json!({
-            "metadata": {"annotations": {api::batches::names::ORIGINAL_MAX_UNAVAILABLE: "1"}},
+            "metadata": {"annotations": {resources::rollout::names::ORIGINAL_MAX_UNAVAILABLE: "1"}},
             "spec": {"replicas": 10, "minReadySeconds": i32::MAX - 1,
                 "strategy": {"rollingUpdate": {"maxUnavailable": "60%"}}},
         });

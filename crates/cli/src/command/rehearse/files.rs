@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use api::locate;
 use cluster::Kind;
 use rehearsal::Manifest;
+use resources::locate;
 use verbs::Session;
 
 use super::RehearseArgs;
@@ -51,7 +51,9 @@ impl Input {
             if !flags.bedrock.is_given() {
                 // A file that cannot be read may be the one with the rollout.
                 let mut broken = files.clone();
-                broken.retain(|(name, text)| !is_bedrock(name, text) && api::parse(text).is_err());
+                broken.retain(|(name, text)| {
+                    !is_bedrock(name, text) && resources::parse(text).is_err()
+                });
                 if !broken.is_empty() {
                     require_valid(&broken)?;
                 }
@@ -77,13 +79,13 @@ impl Input {
 }
 
 fn manifests(file: &str, text: &str, namespace: &str) -> Vec<Manifest> {
-    let parts = api::parse::parts(text);
+    let parts = resources::parse::parts(text);
     let mut lines = parts.iter().flat_map(|part| {
         locate::objects(part.text).into_iter().map(move |it| part.in_file(it.find("kind")).0)
     });
     let manifest =
         |object| Manifest::new(format!("{file}:{}", lines.next().unwrap_or(1)), object, namespace);
-    api::parse(text).unwrap_or_default().into_iter().map(manifest).collect()
+    resources::parse(text).unwrap_or_default().into_iter().map(manifest).collect()
 }
 
 /// The `podManagementPolicy` that a launch has to keep, if the service is a StatefulSet.

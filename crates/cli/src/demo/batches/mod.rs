@@ -2,8 +2,8 @@
 
 mod view;
 
-use api::batches::names::IN_PROGRESSING;
 use cluster::{Clock, Front};
+use resources::rollout::names::IN_PROGRESSING;
 use serde_json::{Value, json};
 use verbs::change::RolloutVerb;
 use verbs::facts::steps::StepsFacts;
@@ -84,7 +84,7 @@ pub(super) async fn apply(
     manifest: &str,
     channel: Option<&str>,
 ) -> Result<(), Failure> {
-    let objects = api::parse(manifest).map_err(|error| Failure::Failed(error.to_string()))?;
+    let objects = resources::parse(manifest).map_err(|error| Failure::Failed(error.to_string()))?;
     let namespace = &session.namespace;
     for mut object in objects {
         super::slack::subscribe(&mut object, channel);
@@ -92,7 +92,7 @@ pub(super) async fn apply(
             Some("Deployment") => (deployments(namespace), "deployment"),
             Some("Service") => (format!("/api/v1/namespaces/{namespace}/services"), "service"),
             Some("HTTPRoute") => (super::traffic::routes(namespace), "httproute"),
-            Some(api::checks::KIND) => (resource::rollout_checks(namespace), "rolloutcheck"),
+            Some(resources::checks::KIND) => (resource::rollout_checks(namespace), "rolloutcheck"),
             _ => (resource::collection(Front::Rollout, Some(namespace)), "rollout"),
         };
         session.create(&path, &object, &format!("{kind} {namespace}/{NAME}")).await?;
@@ -150,9 +150,12 @@ mod tests {
 
     #[test]
     fn nothing_is_wrong_with_the_manifest_of_the_demo() {
-        let objects = api::parse(MANIFEST).unwrap();
+        let objects = resources::parse(MANIFEST).unwrap();
         let rollout = objects.iter().find(|one| one["kind"] == "Rollout").unwrap();
-        let findings = api::batches::validate(rollout, &api::batches::ValidationContext::default());
+        let findings = resources::rollout::validate(
+            rollout,
+            &resources::rollout::ValidationContext::default(),
+        );
         assert_eq!(findings, []);
     }
 

@@ -126,10 +126,10 @@ mod tests {
 
     #[test]
     fn nothing_is_wrong_with_the_manifest_of_the_demo() {
-        let objects = api::parse(MANIFEST).unwrap();
+        let objects = resources::parse(MANIFEST).unwrap();
         let of = |kind: &str| objects.iter().find(|one| one["kind"] == kind).unwrap();
-        let context = api::batches::ValidationContext::default();
-        assert_eq!(api::batches::validate(of("Rollout"), &context), []);
-        assert_eq!(api::checks::validate(of("RolloutCheck")), []);
+        let context = resources::rollout::ValidationContext::default();
+        assert_eq!(resources::rollout::validate(of("Rollout"), &context), []);
+        assert_eq!(resources::checks::validate(of("RolloutCheck")), []);
     }
 }

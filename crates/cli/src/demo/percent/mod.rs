@@ -65,7 +65,7 @@ async fn read(session: &Session) -> Result<PercentFacts, VerbError> {
 }
 
 async fn apply(session: &Session, channel: Option<&str>) -> Result<(), Failure> {
-    let objects = api::parse(MANIFEST).map_err(|error| Failure::Failed(error.to_string()))?;
+    let objects = resources::parse(MANIFEST).map_err(|error| Failure::Failed(error.to_string()))?;
     for mut object in objects {
         super::slack::subscribe(&mut object, channel);
         let namespace = &session.namespace;
@@ -116,9 +116,12 @@ mod tests {
 
     #[test]
     fn nothing_is_wrong_with_the_manifest_of_the_demo() {
-        let objects = api::parse(MANIFEST).unwrap();
+        let objects = resources::parse(MANIFEST).unwrap();
         let rollout = objects.iter().find(|one| one["kind"] == "StatefulsetRollout").unwrap();
-        let findings = api::bedrock::validate(rollout, &api::bedrock::Capabilities::default());
+        let findings = resources::statefulset_rollout::validate(
+            rollout,
+            &resources::statefulset_rollout::Capabilities::default(),
+        );
         assert_eq!(findings, []);
     }
 }

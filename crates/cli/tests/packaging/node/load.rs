@@ -3,10 +3,10 @@
 use super::{FIXTURES, NAMESPACE};
 use crate::kubelet::Process;
 use crate::shell::{Shell, items, text};
-use api::batches::names::IN_PROGRESSING;
 use k8s_openapi::api::apps::v1::Deployment;
 use kube::ResourceExt;
 use kube::api::{Api, Patch, PatchParams};
+use resources::rollout::names::IN_PROGRESSING;
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::path::Path;

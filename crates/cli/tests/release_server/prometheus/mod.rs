@@ -166,7 +166,7 @@ fn time(value: &Value) -> Option<Timestamp> {
 async fn lint_reads_the_steps_of_a_statefulset_rollout_as_percents() {
     let (stack, mut check) = (Stack::new(), check());
     check["spec"]["checks"][0]["steps"] = json!([25, 101]);
-    stack.write("web.yaml", &[rollout(), check].map(|it| api::to_yaml(&it)).join("---\n"));
+    stack.write("web.yaml", &[rollout(), check].map(|it| resources::to_yaml(&it)).join("---\n"));
     stack.check("lint -f web.yaml", 0, "has 101, which is no percent").await;
     stack.check("lint -f web.yaml", 0, "has none for percent 100 of").await;
 }

@@ -63,7 +63,7 @@ enum End {
 /// The guide's presets, its queries, and its checks of the canary route.
 fn guide() -> [Value; 3] {
     let mut blocks = GUIDE.split("```yaml\n").skip(1).map(|it| it.split("```").next().unwrap());
-    [(); 3].map(|()| api::parse(blocks.next().unwrap()).unwrap().remove(0))
+    [(); 3].map(|()| resources::parse(blocks.next().unwrap()).unwrap().remove(0))
 }
 
 impl Story {
@@ -213,15 +213,15 @@ fn the_examples_are_the_checks_of_the_guide() {
         (presets, include_str!("../../../../../examples/rolloutcheck.yaml")),
         (own, include_str!("../../../../../examples/rolloutcheck-queries.yaml")),
     ] {
-        assert_eq!(api::checks::validate(&check), []);
-        assert_eq!(api::parse(example).unwrap(), [check]);
+        assert_eq!(resources::checks::validate(&check), []);
+        assert_eq!(resources::parse(example).unwrap(), [check]);
     }
 }
 
 #[tokio::test]
 #[ignore = "needs prometheus"]
 async fn the_guides_checks_pass_good_versions_and_stop_bad_ones_in_every_style() {
-    let stories = api::parse(include_str!("stories.yaml")).unwrap().remove(0);
+    let stories = resources::parse(include_str!("stories.yaml")).unwrap().remove(0);
     let stories: BTreeMap<String, Story> = serde_json::from_value(stories).unwrap();
     let mut stack = Stack::new();
     let cluster = Cluster::start(&mut stack).await;

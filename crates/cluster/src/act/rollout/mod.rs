@@ -5,14 +5,14 @@
 
 mod route;
 
-use api::batches::engine::rollout as convert;
-use api::batches::names::{PLAN_HASH, ROLLOUT_FINALIZER, WORKLOAD_TYPE};
-use api::rejection::{ANNOTATION as REJECTED, RETRY};
 use engine::front::rollout::Action;
 use engine::rejection::Rejection;
 use engine::world::Uid;
 use http::Method;
 use kube::ResourceExt;
+use resources::rejection::{ANNOTATION as REJECTED, RETRY};
+use resources::rollout::engine::rollout as convert;
+use resources::rollout::names::{PLAN_HASH, ROLLOUT_FINALIZER, WORKLOAD_TYPE};
 use serde_json::{Value, json};
 
 pub use self::route::routing_problem;

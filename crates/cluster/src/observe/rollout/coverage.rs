@@ -1,9 +1,9 @@
 //! The Nodes that a DaemonSet's template has lost against its stable revision.
 
-use api::batches::Rollout;
 use engine::front::rollout::{
     ACCEPT_LOST_NODES, LostNodes, NodeCoverage, Status, WorkloadSummary, World,
 };
+use resources::rollout::Rollout;
 
 use crate::cached::Resource;
 use crate::caches::Stores;

@@ -1,7 +1,7 @@
 //! Reads which BatchRelease controls a workload from its annotations.
 
-use api::batches::Rollout;
-use api::batches::names::{CONTROL_INFO, IN_PROGRESSING};
+use resources::rollout::Rollout;
+use resources::rollout::names::{CONTROL_INFO, IN_PROGRESSING};
 use serde_json::Value;
 
 use crate::cached::Resource;

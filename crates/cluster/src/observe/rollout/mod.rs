@@ -11,15 +11,15 @@ pub use rejected::{RepeatContext, repeat_context};
 
 use std::sync::Arc;
 
-use api::batches::engine::rollout as convert;
-use api::batches::names::{IN_PROGRESSING, ROLLOUT_ID, SKIP_STEPS, WORKLOAD_TYPE};
-use api::batches::{BatchRelease, BatchReleaseSpec, Rollout};
-use api::bedrock::{OWNER_ANNOTATION, StatefulsetRollout};
 use engine::admit::workload::UpdateMode;
 use engine::front::batch_release::{Control, Original, is_held, original};
 use engine::front::rollout as inner;
 use engine::rollback::{OnFailure, old_pods_down};
 use engine::world::{Strategy, Uid};
+use resources::rollout::engine::rollout as convert;
+use resources::rollout::names::{IN_PROGRESSING, ROLLOUT_ID, SKIP_STEPS, WORKLOAD_TYPE};
+use resources::rollout::{BatchRelease, BatchReleaseSpec, Rollout};
+use resources::statefulset_rollout::{OWNER_ANNOTATION, StatefulsetRollout};
 use serde_json::Value;
 
 use crate::cached::meta::Meta;
@@ -99,7 +99,7 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::RolloutSettings) ->
     let status = rollout.status.as_ref().map(convert::engine_rollout_status).unwrap_or_default();
     let release = stores.releases.get(key);
     let (workload, live, mut evidence) = workload(&stores, seen, &rollout, &status);
-    evidence.checkpoint = api::checkpoint::read(&rollout.metadata);
+    evidence.checkpoint = resources::checkpoint::read(&rollout.metadata);
     evidence.copied_release = release.zip(live.as_ref()).is_some_and(|(release, live)| {
         release.workload == seen.workload && marks::is_restored_copy(&release.meta, &live.object)
     });

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use api::batches::Rollout;
 use engine::front::rollout as inner;
 use engine::reason::Reason;
 use engine::traffic::{Network, Targets, TrafficProblem};
+use resources::rollout::Rollout;
 
 use crate::cached::{CachedPod, Resource};
 use crate::caches::Stores;

@@ -1,12 +1,12 @@
 //! What the caches say about the rejected revision of a Rollout's workload, for the loop and the webhook.
 
-use api::batches::Rollout;
-use api::batches::engine::rollout::engine_rollout_status;
-use api::batches::names::IN_PROGRESSING;
-use api::rejection::holds_every_repeat;
 use engine::admit::workload::UpdateMode;
 use engine::front::rollout::{Phase, Rejected, Status, World};
 use engine::rollback::OnFailure;
+use resources::rejection::holds_every_repeat;
+use resources::rollout::Rollout;
+use resources::rollout::engine::rollout::engine_rollout_status;
+use resources::rollout::names::IN_PROGRESSING;
 use serde_json::Value;
 
 use super::LiveWorkload;

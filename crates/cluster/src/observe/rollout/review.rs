@@ -1,7 +1,7 @@
 //! Reviews a Rollout's routing with what the caches show around it.
 
-use api::batches::Rollout;
 use engine::front::rollout as inner;
+use resources::rollout::Rollout;
 
 use crate::cached::Resource;
 use crate::cached::labels::Labels;

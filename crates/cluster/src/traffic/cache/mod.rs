@@ -8,8 +8,8 @@ mod follow;
 
 use std::collections::BTreeMap;
 
-use api::batches::Rollout;
 use engine::traffic::{Targets, TrafficStatus};
+use resources::rollout::Rollout;
 use serde_json::Value;
 
 use super::objects::SOURCES;
@@ -81,7 +81,7 @@ impl Need {
                 Some(Self { targets: TrafficStatus::from(stored).targets, counts_pods: true })
             }
             None => {
-                let asked = api::batches::traffic::read(rollout).ok()??;
+                let asked = resources::rollout::traffic::read(rollout).ok()??;
                 let counts_pods =
                     rollout.status.as_ref().is_some_and(|it| it.traffic_share.is_some());
                 Some(Self { targets: asked.targets, counts_pods })

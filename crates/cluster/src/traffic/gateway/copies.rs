@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use api::batches::traffic::{HeaderChanges, PathMatchType, StepRules};
+use resources::rollout::traffic::{HeaderChanges, PathMatchType, StepRules};
 use serde_json::{Value, json};
 
 use super::pattern::Pattern;

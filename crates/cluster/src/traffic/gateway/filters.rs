@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use api::batches::traffic::HeaderChanges;
+use resources::rollout::traffic::HeaderChanges;
 use serde_json::{Value, json};
 
 use super::condition::{Condition, EXACT, PATTERN, below};

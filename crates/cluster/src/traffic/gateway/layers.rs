@@ -3,7 +3,7 @@
 //! Each treats the rules of those before it, by name, as the user's, and may have copied them. So to change
 //! one, those after it are taken off and put on again. All Rollouts thus compute the same route.
 
-use api::batches::traffic::StepRules;
+use resources::rollout::traffic::StepRules;
 use serde_json::Value;
 
 use super::{Sides, names_canary, record, rules, weights, with_share, without_share};

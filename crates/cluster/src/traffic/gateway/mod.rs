@@ -14,8 +14,8 @@ mod requests;
 mod status;
 mod weights;
 
-use api::canonical::fingerprint;
 use engine::traffic::Split;
+use resources::canonical::fingerprint;
 use serde_json::Value;
 
 pub(super) use self::layers::{restored, routed};

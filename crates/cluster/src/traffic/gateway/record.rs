@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use api::batches::traffic::{HeaderChanges, RequestMatch};
+use resources::rollout::traffic::{HeaderChanges, RequestMatch};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 

@@ -1,6 +1,6 @@
 //! Moves a share of a rule's requests from the stable Service to the canary Service, and back.
 
-use api::batches::traffic::HeaderChanges;
+use resources::rollout::traffic::HeaderChanges;
 use serde_json::{Value, json};
 
 use super::record::Weights;

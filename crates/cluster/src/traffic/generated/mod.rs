@@ -2,9 +2,9 @@
 
 mod keys;
 
-use api::batches::Rollout;
-use api::canonical::fingerprint;
 use kube::{Resource, ResourceExt};
+use resources::canonical::fingerprint;
+use resources::rollout::Rollout;
 use serde_json::{Value, json};
 
 use super::{Part, canary_name, items, text};

@@ -1,11 +1,11 @@
 //! A disruption budget counts ready Pods, whether they get requests or not.
 
-use api::batches::Rollout;
-use api::batches::traffic::canary_labels;
 use engine::front::Style;
 use engine::quantity::IntOrPercent;
 use engine::traffic::Split;
 use engine::world::BudgetLimit;
+use resources::rollout::Rollout;
+use resources::rollout::traffic::canary_labels;
 use serde_json::Value;
 
 use super::{Surroundings, Workload};

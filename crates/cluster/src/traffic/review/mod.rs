@@ -5,9 +5,9 @@ mod controller;
 mod pods;
 mod tls;
 
-use api::batches::traffic::{dropped, names_class};
 use engine::reason::Reason;
 use engine::traffic::{IngressClass, Split, TrafficProblem};
+use resources::rollout::traffic::{dropped, names_class};
 use serde_json::Value;
 
 use super::{Part, Router, text};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use api::batches::traffic::StepRules;
 use fastrand::Rng;
+use resources::rollout::traffic::StepRules;
 use serde_json::{Value, json};
 
 use super::evaluator::{Destination, Gateway, Request};

@@ -119,7 +119,7 @@ fn what_version_0_7_has_written_is_restored() {
         site.restore();
         assert_eq!(site.weights(), [expected]);
     };
-    let identity = |rule: &Value| api::canonical::fingerprint(&rule["matches"]);
+    let identity = |rule: &Value| resources::canonical::fingerprint(&rule["matches"]);
     for (legacy, expected) in [(100, "web=90 legacy=10"), (90, "web=90 legacy=90")] {
         let split = rule(
             "/",

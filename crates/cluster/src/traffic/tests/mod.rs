@@ -10,8 +10,8 @@ mod review;
 mod route_status;
 mod service;
 
-use api::batches::Rollout;
 use engine::traffic::{CanaryPods, Routing, Split, Targets, TrafficSpec};
+use resources::rollout::Rollout;
 use serde_json::{Value, json};
 
 use super::{Change, Objects, Part, Router, Write, items};
@@ -52,7 +52,7 @@ impl Site {
     }
 
     fn spec(&self) -> TrafficSpec {
-        api::batches::traffic::read(&self.rollout).unwrap().unwrap()
+        resources::rollout::traffic::read(&self.rollout).unwrap().unwrap()
     }
 
     fn ask<T>(&self, what: impl FnOnce(Router<'_>) -> T) -> T {

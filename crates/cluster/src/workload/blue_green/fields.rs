@@ -1,10 +1,10 @@
 //! The fields that blue-green overrides: where they are, what the release sets, and the user's own values.
 
-use api::batches::IntOrString;
-use api::batches::names::{CONTROL_INFO, HELD_SURGE, ORIGINAL_DEPLOYMENT_STRATEGY};
 use engine::front::batch_release::{Availability, Rolling};
 use engine::mover::surge::Opening;
 use engine::quantity::IntOrPercent;
+use resources::rollout::IntOrString;
+use resources::rollout::names::{CONTROL_INFO, HELD_SURGE, ORIGINAL_DEPLOYMENT_STRATEGY};
 use serde_json::{Map, Value, json};
 
 use crate::workload::min_ready::{DEFAULT_DEADLINE, RAISED_DEADLINE, RAISED_MIN_READY, is_raised};

@@ -5,10 +5,6 @@
 
 mod fields;
 
-use api::batches::names::{
-    CONTROL_INFO, CONTROLLED_BY_ADVANCED, HELD_SURGE, IN_PROGRESSING, ORIGINAL_DEPLOYMENT_STRATEGY,
-    PAUSED_BY, STABLE_REVISION,
-};
 use engine::admit::workload::UpdateMode;
 use engine::front::Style;
 use engine::front::batch_release::{
@@ -16,6 +12,10 @@ use engine::front::batch_release::{
 };
 use engine::mover::surge::Opening;
 use jiff::SignedDuration;
+use resources::rollout::names::{
+    CONTROL_INFO, CONTROLLED_BY_ADVANCED, HELD_SURGE, IN_PROGRESSING, ORIGINAL_DEPLOYMENT_STRATEGY,
+    PAUSED_BY, STABLE_REVISION,
+};
 use serde_json::{Value, json};
 
 use self::fields::{Layout, OwnValues, record, recorded};

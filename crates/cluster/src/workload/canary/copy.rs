@@ -1,9 +1,9 @@
 //! The canary Deployment: a copy of the user's, with the names that OpenKruise Rollouts gives it.
 
-use api::batches::names::{
+use engine::mover::canary::CanaryDeployment;
+use resources::rollout::names::{
     CANARY_DEPLOYMENT, CANARY_FINALIZER, CANARY_TEMPLATE, CONTROL_INFO, POD_TEMPLATE_HASH,
 };
-use engine::mover::canary::CanaryDeployment;
 use serde::Deserialize;
 use serde_json::{Value, json};
 

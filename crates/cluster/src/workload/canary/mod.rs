@@ -3,12 +3,12 @@
 
 pub mod copy;
 
-use api::batches::names::{
-    CANARY_STYLE, CANARY_TEMPLATE, CONTROL_INFO, CONTROLLED_BY_ADVANCED, PAUSED_BY, STABLE_REVISION,
-};
 use engine::admit::workload::UpdateMode;
 use engine::front::Style;
 use engine::front::batch_release::{CanaryStyle, Mechanism, Original, TargetWorkload};
+use resources::rollout::names::{
+    CANARY_STYLE, CANARY_TEMPLATE, CONTROL_INFO, CONTROLLED_BY_ADVANCED, PAUSED_BY, STABLE_REVISION,
+};
 use serde_json::{Value, json};
 
 use super::deployment::{ADAPTER as DEFAULT, own_bounds};

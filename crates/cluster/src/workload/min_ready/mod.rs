@@ -7,12 +7,6 @@ mod superseded;
 pub(crate) use superseded::raised_min_ready;
 pub use superseded::{lowered_min_ready, raised_sets};
 
-use api::batches::IntOrString;
-use api::batches::names::{
-    CONTROL_INFO, CONTROLLED_BY_ADVANCED, HELD_MAX_UNAVAILABLE, IN_PROGRESSING,
-    INITIAL_AVAILABILITY, ORIGINAL_MAX_UNAVAILABLE, ORIGINAL_MIN_READY, ORIGINAL_PROGRESS_DEADLINE,
-    PAUSED_BY, STABLE_REVISION, UNCHANGED_TEMPLATE,
-};
 use engine::admit::workload::UpdateMode;
 use engine::front::Style;
 use engine::front::batch_release::{
@@ -22,6 +16,12 @@ use engine::mover::replica_sets::Bounds;
 use engine::mover::window::with_surge;
 use engine::quantity::IntOrPercent;
 use jiff::SignedDuration;
+use resources::rollout::IntOrString;
+use resources::rollout::names::{
+    CONTROL_INFO, CONTROLLED_BY_ADVANCED, HELD_MAX_UNAVAILABLE, IN_PROGRESSING,
+    INITIAL_AVAILABILITY, ORIGINAL_MAX_UNAVAILABLE, ORIGINAL_MIN_READY, ORIGINAL_PROGRESS_DEADLINE,
+    PAUSED_BY, STABLE_REVISION, UNCHANGED_TEMPLATE,
+};
 use serde_json::{Value, json};
 
 use self::saved::{SavedValues, held_window, is_allowed, parse_count};

@@ -1,12 +1,12 @@
 //! The user's own `minReadySeconds`, `progressDeadlineSeconds` and `maxUnavailable`: telling them from the
 //! values that a release sets, saving them in annotations, and reading them back.
 
-use api::batches::names::{
+use engine::front::batch_release::{Availability, Rolling, SavedValuesError};
+use engine::quantity::IntOrPercent;
+use resources::rollout::names::{
     HELD_MAX_UNAVAILABLE, INITIAL_AVAILABILITY, ORIGINAL_MAX_UNAVAILABLE, ORIGINAL_MIN_READY,
     ORIGINAL_PROGRESS_DEADLINE,
 };
-use engine::front::batch_release::{Availability, Rolling, SavedValuesError};
-use engine::quantity::IntOrPercent;
 use serde_json::{Value, json};
 
 use super::{

@@ -1,7 +1,7 @@
 //! The values that blue-green saves, where no scenario gets.
 
-use api::batches::names::{HELD_SURGE, ORIGINAL_DEPLOYMENT_STRATEGY};
 use engine::front::Style;
+use resources::rollout::names::{HELD_SURGE, ORIGINAL_DEPLOYMENT_STRATEGY};
 use serde_json::{Value, json};
 
 use crate::kind::Kind;

@@ -3,10 +3,6 @@
 //! This comes before the ordinary review, and amends the update that it sees. The API server may send our own
 //! answer back to us, so amending twice must change nothing.
 
-use api::batches::names::{
-    ABORTED, CONTROL_INFO, IN_PROGRESSING, RESTORED_FIELDS, ROLLOUT_ID, SKIP_STEPS, WORKLOAD_TYPE,
-};
-use api::rejection::{ANNOTATION, RETRY, Record};
 use cluster::observe::rollout::{RepeatContext, repeat_context};
 use cluster::rollback::{WORKLOAD_TEMPLATE, leftovers, rejected};
 use cluster::workload::{
@@ -17,6 +13,10 @@ use cluster::{Kind, WorkloadKey, ownership};
 use engine::admit::rejected::{Template, Update, Verdict, judge};
 use engine::admit::workload::Owners;
 use engine::rejection::Rejection;
+use resources::rejection::{ANNOTATION, RETRY, Record};
+use resources::rollout::names::{
+    ABORTED, CONTROL_INFO, IN_PROGRESSING, RESTORED_FIELDS, ROLLOUT_ID, SKIP_STEPS, WORKLOAD_TYPE,
+};
 use serde_json::{Value, json};
 
 use super::Webhook;

@@ -1,11 +1,11 @@
-//! The [gate](crate::gate) on a Rollout's steps. Every way forward asks [`holds_step`] first.
+//! The [gate](crate::checks) on a Rollout's steps. Every way forward asks [`holds_step`] first.
 
 use super::cause::{Awaited, StepActivity};
 use super::status::{Phase, StepState};
 use super::world::{Pause, Step, UpdatedPods, WorkloadSummary};
 use super::{Flow, Reconcile, change, health, release, step, traffic};
 use crate::analysis::Verdict;
-use crate::gate::{CheckStatus, Release};
+use crate::checks::{CheckStatus, Release};
 use crate::reason::Reason;
 
 /// The checks of the current step.

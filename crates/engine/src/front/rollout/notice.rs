@@ -2,7 +2,7 @@
 
 use super::Reconcile;
 use super::status::{Canary, ConditionKind, Phase, Status, StepState};
-use crate::gate;
+use crate::checks;
 use crate::reason::Reason;
 
 /// Adds the Events for the status change.
@@ -30,10 +30,10 @@ pub(super) fn add_notices(cx: &mut Reconcile<'_>) {
             cx.notify(word, false, new.message.clone());
         }
     }
-    cx.notices.extend(gate::notice(old.check.as_ref(), new.check.as_ref()));
+    cx.notices.extend(checks::notice(old.check.as_ref(), new.check.as_ref()));
     let blocked = |status: &Status| status.condition(ConditionKind::Blocked).cloned();
     if let Some(now) = blocked(&new).filter(|now| !now.reason.is_transient())
-        && !gate::has_own_notice(now.reason)
+        && !checks::has_own_notice(now.reason)
         && now.reason != Reason::RevisionRejected
         && blocked(old).is_none_or(|before| before.reason != now.reason)
     {

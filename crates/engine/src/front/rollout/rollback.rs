@@ -4,7 +4,7 @@
 use super::cause::Awaited;
 use super::status::ConditionKind;
 use super::{Action, Reconcile, check, health, lost_nodes, stall};
-use crate::gate::CheckStatus;
+use crate::checks::CheckStatus;
 use crate::reason::Reason;
 use crate::rejection::Rejection;
 

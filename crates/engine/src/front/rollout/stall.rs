@@ -9,7 +9,7 @@ use jiff::{SignedDuration, Timestamp};
 use super::status::Condition;
 use super::world::{UpdatedPods, WorkloadSummary};
 use super::{Reconcile, check};
-use crate::gate::Stall;
+use crate::checks::Stall;
 use crate::health::Probation;
 
 /// The time that the deadline had counted before its clock last started.

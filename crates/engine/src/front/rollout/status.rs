@@ -5,8 +5,8 @@
 
 use jiff::Timestamp;
 
+use crate::checks::CheckStatus;
 use crate::front::batch_release::Change;
-use crate::gate::CheckStatus;
 use crate::group::GroupStatus;
 use crate::history::ReleaseHistory;
 use crate::names::names;

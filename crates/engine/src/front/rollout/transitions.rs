@@ -59,7 +59,7 @@ mod tests {
             coverage: Default::default(),
             network: None,
             evidence: Evidence::default(),
-            checks: crate::gate::Checks::default(),
+            checks: crate::checks::Checks::default(),
             settings: RolloutSettings::default(),
         }
     }

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use jiff::{SignedDuration, Timestamp};
 
 use crate::checkpoint::Checkpoint;
+use crate::checks::Checks;
 use crate::front::Style;
 use crate::front::batch_release::Baseline;
 use crate::front::batch_release::{BatchState, Phase as ReleasePhase};
-use crate::gate::Checks;
 use crate::group::Group;
 use crate::label;
 use crate::quantity::IntOrPercent;

@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 
 use super::{ConditionKind, Phase, World};
-use crate::gate::CheckStatus;
+use crate::checks::CheckStatus;
 use crate::reason::Reason;
 
 /// A change of percent, StatefulSet or identity starts a new rollout, which resets the clocks and retries

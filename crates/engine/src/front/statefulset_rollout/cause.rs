@@ -1,7 +1,7 @@
 //! Why a StatefulsetRollout is in its phase.
 
+use crate::checks::CheckCause;
 use crate::explain::{Cause, Explanation, Hold, Pacing, PodProblem, causes, clause, listed, pods};
-use crate::gate::CheckCause;
 use crate::quantity::Percent;
 use crate::reason::Reason;
 use crate::stranded::StrandedPods;

@@ -1,4 +1,4 @@
-//! The [gate](crate::gate) on a StatefulsetRollout, whose steps are its percentages.
+//! The [gate](crate::checks) on a StatefulsetRollout, whose steps are its percentages.
 //!
 //! A raised percent waits because the rest of the decision does not see it: [`prepare`] hands on a world whose
 //! percent is that of the step being checked.
@@ -12,8 +12,8 @@ use super::spec::applied;
 use super::{Assessment, Phase, Status, World, restore, rollback};
 use crate::account::Account;
 use crate::analysis::Verdict;
+use crate::checks::{CheckStatus, Release, Request};
 use crate::explain::Explanation;
-use crate::gate::{CheckStatus, Release, Request};
 use crate::mover::{MoveContext, Mover};
 use crate::quantity::Percent;
 use crate::world::Workload;

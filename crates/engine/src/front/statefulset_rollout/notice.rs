@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 
 use super::{ConditionKind, Phase, Status};
 use crate::account::{PodState, announces_more};
+use crate::checks;
 use crate::front::Notice;
-use crate::gate;
 use crate::reason::Reason;
 use crate::world::{Settings, Uid};
 
@@ -139,9 +139,9 @@ pub fn notices_between(old: &Status, new: &Status) -> Vec<TopicNotice> {
         notice.topic == Topic::Blocked
             && new
                 .reason_code
-                .is_some_and(|it| gate::has_own_notice(it) || it == Reason::RevisionRejected)
+                .is_some_and(|it| checks::has_own_notice(it) || it == Reason::RevisionRejected)
     };
-    let verdict = gate::notice(old.check.as_ref(), new.check.as_ref()).map(|notice| {
+    let verdict = checks::notice(old.check.as_ref(), new.check.as_ref()).map(|notice| {
         let Notice { reason, warning, text } = notice;
         TopicNotice { topic: Topic::Check, reason, warning, text }
     });

@@ -6,7 +6,7 @@ use super::cause::PhaseCause;
 use super::{Assessment, Phase, Status, World, check};
 use crate::action::Action;
 use crate::checkpoint::Checkpoint;
-use crate::gate::CheckStatus;
+use crate::checks::CheckStatus;
 use crate::mover::{MoveContext, Mover};
 use crate::reason::Reason;
 use crate::world::Workload;

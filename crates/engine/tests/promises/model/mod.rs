@@ -5,8 +5,8 @@ mod looking;
 mod writes;
 
 use engine::checkpoint::Checkpoint;
+use engine::checks::Checks;
 use engine::front::statefulset_rollout::{PercentRollout, Status, World};
-use engine::gate::Checks;
 use engine::order::{Placement, UpdateRules};
 use engine::quantity::Percent;
 use engine::world::{Budget, Discovery, Pod, PodManagement, Settings, Strategy, Uid, Workload};

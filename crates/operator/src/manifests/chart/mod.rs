@@ -23,14 +23,14 @@ pub(super) fn files(install: &Install) -> Vec<(String, String)> {
         "trafficRules": rules(&[TRAFFIC, TRAFFIC_LOOKUPS]),
         "ownRules": rules(&[ELECTION, AUTHORITY]),
     });
-    let crds = api::crd_manifests(api::crds::WEBHOOK);
+    let crds = resources::crd_manifests(resources::crds::WEBHOOK);
     let yaml = |text: String| format!("# Made by `cargo xtask generate`; do not edit.\n{text}");
     let files = [
-        ("Chart.yaml", yaml(api::to_yaml(&metadata()))),
+        ("Chart.yaml", yaml(resources::to_yaml(&metadata()))),
         ("values.yaml", yaml(defaults(&settings))),
         ("values.schema.json", format!("{:#}\n", schema(&settings))),
-        ("generated/operator.yaml", yaml(api::to_yaml(&operator))),
-        ("generated/crds.yaml", yaml(api::to_yaml(&json!({"items": crds})))),
+        ("generated/operator.yaml", yaml(resources::to_yaml(&operator))),
+        ("generated/crds.yaml", yaml(resources::to_yaml(&json!({"items": crds})))),
     ];
     files.map(|(path, text)| (format!("deploy/chart/sluice/{path}"), text)).into()
 }
@@ -61,7 +61,9 @@ fn defaults(settings: &[Setting]) -> String {
         for (depth, parent) in parents.iter().enumerate().skip(shared) {
             text.push_str(&format!("{}{parent}:\n", "  ".repeat(depth)));
         }
-        for line in format!("# {description}\n{}", api::to_yaml(&json!({name: default}))).lines() {
+        for line in
+            format!("# {description}\n{}", resources::to_yaml(&json!({name: default}))).lines()
+        {
             text.push_str(&format!("{}{line}\n", "  ".repeat(parents.len())));
         }
         open = parents;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use api::checks::CLUSTER_ANNOTATION;
 use bedrock::{Objects, SERVICE_LABEL};
+use resources::checks::CLUSTER_ANNOTATION;
 use serde_json::Value;
 
 use crate::decide::listed;
@@ -72,8 +72,8 @@ pub fn stamp(objects: &mut Objects, target: &TargetRecord, live: Option<AnyRollo
     let is_meant = live.check().is_some_and(|it| answer.is_about(&it));
     let Some(status) = live.common().check.as_ref().filter(|_| is_meant) else { return };
     let annotations = match answer {
-        CheckAnswer::Skip { note, .. } => api::gate::skip(status, note),
-        CheckAnswer::Retry { .. } => api::gate::retry(status),
+        CheckAnswer::Skip { note, .. } => resources::step_check::skip(status, note),
+        CheckAnswer::Retry { .. } => resources::step_check::retry(status),
     };
     for (name, value) in annotations {
         objects.rollout["metadata"]["annotations"][name] = value.into();

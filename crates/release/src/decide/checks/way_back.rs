@@ -6,9 +6,9 @@
 
 use std::time::Duration;
 
-use api::checks::CHECK_ANNOTATION;
 use bedrock::Objects;
-use engine::gate::CheckStatus;
+use engine::checks::CheckStatus;
+use resources::checks::CHECK_ANNOTATION;
 use serde_json::Value;
 
 use crate::decide::adopt::workload_of;
@@ -42,7 +42,7 @@ pub fn stamp(
     }
     // A failure outlasts the name.
     if let Some(failed) = mistaken(target, live).filter(|it| it.has_failed()) {
-        for (key, value) in api::gate::skip(failed, "a rollback is not checked") {
+        for (key, value) in resources::step_check::skip(failed, "a rollback is not checked") {
             annotations[key] = value.into();
         }
     }

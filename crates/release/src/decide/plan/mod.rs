@@ -293,7 +293,7 @@ impl Planner<'_> {
     }
 
     fn store(&mut self, objects: &Objects) -> String {
-        let text = api::canonical::canonical(&json!(objects));
+        let text = resources::canonical::canonical(&json!(objects));
         let hash = sha256_hex(text.as_bytes());
         self.documents.insert(text);
         hash

@@ -73,10 +73,10 @@ impl Planner<'_> {
                 format!("{kind} {other} already manages {name}"),
             ));
         }
-        if let Some(finding) = live
-            .workload
-            .and_then(|it| api::bedrock::immutable_changes(&it.metadata.manifest(), desired).pop())
-        {
+        if let Some(finding) = live.workload.and_then(|it| {
+            resources::statefulset_rollout::immutable_changes(&it.metadata.manifest(), desired)
+                .pop()
+        }) {
             let field = finding.path.rsplit('.').next()?;
             return Some((
                 ReasonCode::InvalidManifest,

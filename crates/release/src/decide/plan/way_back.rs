@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use api::bedrock::{image_version, pod_version};
 use bedrock::VERSION_LABEL;
+use resources::statefulset_rollout::{image_version, pod_version};
 use serde_json::Value;
 
 use super::Planner;

@@ -284,7 +284,8 @@ fn observe_objects(release: &mut ReleaseRecord, objects: &[Value]) {
 }
 
 fn observe_rollout(release: &mut ReleaseRecord, rollout: Value) {
-    let held = json!({"metadata": {"annotations": {api::batches::names::IN_PROGRESSING: "{}"}}});
+    let held =
+        json!({"metadata": {"annotations": {resources::rollout::names::IN_PROGRESSING: "{}"}}});
     let objects = [rollout, patched(workload("Deployment"), &held)].map(|it| stamped(it, release));
     observe_objects(release, &objects);
 }
@@ -327,11 +328,13 @@ fn an_answer_reaches_only_the_verdict_that_it_was_given_to() {
     let failed = waiting_rollout("Failed", Some("CheckFailed"));
     let later = json!({"status": {"check": {"step": 2, "since": "1970-01-01T01:00:00Z"}}});
     let later = patched(failed.clone(), &later);
-    for annotation in [api::gate::RETRY_ANNOTATION, api::gate::SKIP_ANNOTATION] {
+    for annotation in
+        [resources::step_check::RETRY_ANNOTATION, resources::step_check::SKIP_ANNOTATION]
+    {
         let mut release = deployment();
         observe_rollout(&mut release, failed.clone());
         match annotation {
-            api::gate::RETRY_ANNOTATION => drop(release.press(Retry, None).unwrap()),
+            resources::step_check::RETRY_ANNOTATION => drop(release.press(Retry, None).unwrap()),
             _ => assert_eq!(release.skip(Some("why")), Ok(50)),
         }
         release.targets[0].written = release.targets[0].wanted;
@@ -359,7 +362,7 @@ fn only_the_first_write_of_a_release_replaces_its_check() {
 
 #[test]
 fn a_rollback_names_the_check_only_where_the_operator_will_not_run_it() {
-    use api::checks::CHECK_ANNOTATION;
+    use resources::checks::CHECK_ANNOTATION;
     let template = |image| json!({"spec": {"containers": [{"image": image}]}});
     let failed = waiting_rollout("Failed", Some("CheckFailed"));
     for (finished, image, checked, is_named) in [
@@ -382,6 +385,6 @@ fn a_rollback_names_the_check_only_where_the_operator_will_not_run_it() {
         checks::way_back::stamp(&mut objects, target, live, exempt.as_ref());
         let has = |key: &str| objects.rollout["metadata"]["annotations"][key].is_string();
         assert_eq!(has(CHECK_ANNOTATION), is_named, "{finished} {image} {checked}");
-        assert_eq!(has(api::gate::SKIP_ANNOTATION), checked != "new");
+        assert_eq!(has(resources::step_check::SKIP_ANNOTATION), checked != "new");
     }
 }

@@ -1,7 +1,7 @@
 //! What a write may replace, and what a verb says beforehand.
 
-use api::slack::RELEASE_URL;
 use bedrock::{ATTEMPT_ANNOTATION, IDENTITY_ANNOTATION, ServiceKind};
+use resources::slack::RELEASE_URL;
 use serde_json::{Value, json};
 
 use super::fixtures::{NAME, caller, cluster, launched, patched, pod_spec, rollout, workload};
@@ -249,7 +249,7 @@ fn a_launch_replaces_the_edit_that_its_plan_showed_but_not_the_one_before() {
 
 #[test]
 fn rows_without_a_baseline_replace_the_planned_pod_spec_and_nothing_else() {
-    let planned = api::canonical::fingerprint(&pod_spec("app:v1"));
+    let planned = resources::canonical::fingerprint(&pod_spec("app:v1"));
     for (replaces, image, expected) in [
         (json!(planned), "app:v1", None),
         (json!(planned), "app:x", Some(UnknownRelease)),

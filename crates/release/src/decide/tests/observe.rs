@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use api::canonical::fingerprint;
 use bedrock::{ATTEMPT_ANNOTATION, IDENTITY_ANNOTATION, ServiceKind};
 use engine::world::{Pod, PodFields, Trouble};
+use resources::canonical::fingerprint;
 use serde_json::{Value, json};
 
 use super::fixtures::{
@@ -118,7 +118,8 @@ fn statefulset_rollout_status_decides_the_state() {
 
 #[test]
 fn rollout_and_deployment_status_decide_the_state() {
-    let held = json!({"metadata": {"annotations": {api::batches::names::IN_PROGRESSING: "{}"}}});
+    let held =
+        json!({"metadata": {"annotations": {resources::rollout::names::IN_PROGRESSING: "{}"}}});
     let waits = |step| json!({"canaryStatus": {"currentStepIndex": step, "currentStepState": "StepPaused"}});
     let (healthy, deadline) = (json!({"phase": "Healthy"}), "ProgressDeadlineExceeded");
     let stuck = condition("Stuck", true, deadline);

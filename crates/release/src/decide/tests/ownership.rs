@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use api::slack::RELEASE_URL;
 use bedrock::SERVICE_LABEL;
+use resources::slack::RELEASE_URL;
 use serde_json::{Value, json};
 
 use super::fixtures::{caller, cluster, launched, patched, workload};

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::slack::RELEASE_URL;
 use engine::world::{Pod, PodFields, Trouble};
+use resources::slack::RELEASE_URL;
 use serde_json::{Value, json};
 
 use super::fixtures::{

@@ -1,9 +1,9 @@
 //! Writes and removes a service's RolloutCheck.
 
-use api::checks::CHECK_ANNOTATION;
 use bedrock::{Objects, SERVICE_LABEL};
 use release::decide::checks::{CheckWrite, next_write, objection, pruned, way_back};
 use release::live::{AnyRollout, LiveMetadata, ObjectKind};
+use resources::checks::CHECK_ANNOTATION;
 use serde_json::{Value, json};
 use verbs::VerbError;
 

@@ -1,13 +1,13 @@
 //! Writes a Deployment's release: the Rollout's steps, then the template, then the attempt.
 
-use api::batches::names::WORKLOAD_TYPE;
-use api::slack;
 use bedrock::{IDENTITY_ANNOTATION, Objects, ServiceKind};
 use release::decide::steps::{self, NextStep};
 use release::live::{
     AnyRollout, LiveObject, LiveRollout, LiveSurge, LiveWorkload, ObjectKind, template_hash,
 };
 use release::record::{Attempt, WriteReceipt};
+use resources::rollout::names::WORKLOAD_TYPE;
+use resources::slack;
 use serde_json::{Value, json};
 use verbs::{VerbError, patch};
 

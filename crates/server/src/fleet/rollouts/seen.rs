@@ -1,13 +1,13 @@
 //! What the index keeps of each object that a watch reports.
 
-use api::batches::Rollout;
-use api::bedrock::StatefulsetRollout;
-use api::slack::RELEASE_URL;
 use bedrock::{IDENTITY_ANNOTATION, SERVICE_LABEL};
 use cluster::Kind;
 use cluster::watch::Watched;
 use release::figure::grouped;
 use release::model::{Activity, Moment};
+use resources::rollout::Rollout;
+use resources::slack::RELEASE_URL;
+use resources::statefulset_rollout::StatefulsetRollout;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use verbs::activity::RolloutActivity;

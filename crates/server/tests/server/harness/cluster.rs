@@ -208,7 +208,11 @@ impl TestCluster {
             .iter()
             .filter(|pod| pod["metadata"]["deletionTimestamp"].is_null());
         staying
-            .filter(|pod| api::bedrock::pod_version(pod).image.ends_with(&format!(":{version}")))
+            .filter(|pod| {
+                resources::statefulset_rollout::pod_version(pod)
+                    .image
+                    .ends_with(&format!(":{version}"))
+            })
             .count()
     }
 }

@@ -33,7 +33,7 @@ pub(super) async fn dashboard(cluster: &TestCluster, name: &str, url: &str) -> R
 /// Installs the published example under this name, as a chart would, and waits for its Pods.
 pub(super) async fn install(cluster: &TestCluster, name: &str) {
     let example = include_str!("../../../../../examples/rollout-deployment.yaml");
-    for object in api::parse(&example.replace("web", name)).unwrap() {
+    for object in resources::parse(&example.replace("web", name)).unwrap() {
         let plural = if object["kind"] == "Rollout" { "rollouts" } else { "deployments" };
         cluster.send("POST", plural, object).await;
     }
@@ -129,7 +129,7 @@ async fn the_page_has_the_style_and_the_traffic() {
     let cluster = TestCluster::start().await;
     let example =
         include_str!("../../../../../examples/traffic-canary.yaml").replace("search", "web");
-    let mut objects = api::parse(&example).unwrap();
+    let mut objects = resources::parse(&example).unwrap();
     objects[3]["spec"]["strategy"] = json!({"blueGreen": {
         "trafficRoutings": [{"service": "web", "ingress": {"name": "web"}, "gracePeriodSeconds": 0}],
         "steps": [{"replicas": "20%", "traffic": "10%"}],
@@ -200,7 +200,7 @@ async fn pods_are_not_counted_if_their_workload_cannot_be_read() {
 async fn the_approval_of_a_statefulsetrollout_asks_how_far() {
     let cluster = TestCluster::start().await;
     let example = include_str!("../../../../cli/src/demo/percent/bedrock-tester.yaml");
-    let mut rollout = api::parse(example).unwrap().remove(1);
+    let mut rollout = resources::parse(example).unwrap().remove(1);
     rollout["metadata"]["name"] = json!("db");
     rollout["spec"]["statefulset"]["spec"]["replicas"] = json!(4);
     cluster.send("POST", "statefulsetrollouts", rollout.clone()).await;
@@ -255,7 +255,7 @@ async fn a_failed_check_has_its_chart_and_is_skipped_with_a_reason() {
     })
     .await;
     let rollout = cluster.get("rollouts/web").await;
-    assert_eq!(rollout["metadata"]["annotations"][api::gate::NOTE_ANNOTATION], "known");
+    assert_eq!(rollout["metadata"]["annotations"][resources::step_check::NOTE_ANNOTATION], "known");
 }
 
 #[tokio::test]

@@ -1,10 +1,10 @@
 //! A rollout's checks, and the buttons that answer their failure.
 
-use api::checks::CHECK_ANNOTATION;
-use api::gate::NOTE_ANNOTATION;
 use release::ErrorCode::{NoteRequired, RolloutChanged};
 use release::model::RolloutAction::{Retry, SkipChecks};
 use release::model::{CheckVerdict, RolloutDetail, RolloutRequest};
+use resources::checks::CHECK_ANNOTATION;
+use resources::step_check::NOTE_ANNOTATION;
 use serde_json::json;
 use server::Rollouts;
 
@@ -15,7 +15,7 @@ impl App<'_> {
     /// From now on, `errors` must stay under 5 for ten seconds in each step.
     pub(crate) async fn add_check(self) {
         let checks = json!([{"name": "errors", "query": "sum(errors)", "max": 5}]);
-        let check = json!({"apiVersion": api::checks::API_VERSION, "kind": api::checks::KIND,
+        let check = json!({"apiVersion": resources::checks::API_VERSION, "kind": resources::checks::KIND,
             "metadata": {"name": self.name},
             "spec": {"durationSeconds": 10, "warmUpSeconds": 0, "checks": checks}});
         self.cluster.send("POST", "rolloutchecks", check).await;

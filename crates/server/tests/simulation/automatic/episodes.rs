@@ -1,9 +1,9 @@
 //! What happens to the service. Each episode begins and ends with a good version on all Pods.
 
-use api::rejection::SYNCERS;
 use bedrock::OnFailure;
 use release::model::ReleaseVerb::{Promote, Resume, Retry, Rollback};
 use release::model::{LiftRequest, NewFreeze, ReasonCode, ReleaseOutcome, ReleaseState};
+use resources::rejection::SYNCERS;
 use tokio::time::Instant;
 
 use super::stage::{Stage, Syncer};

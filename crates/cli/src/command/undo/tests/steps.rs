@@ -34,7 +34,7 @@ async fn in_mid_release_the_stable_template_comes_back_in_the_workload_at_once()
     });
     assert_eq!(patch[1], json!({"op": "add", "path": "/spec/template", "value": template}));
     let mut annotations = patch[2]["value"].clone();
-    annotations.as_object_mut().unwrap().remove(api::rejection::ANNOTATION).unwrap();
+    annotations.as_object_mut().unwrap().remove(resources::rejection::ANNOTATION).unwrap();
     assert_eq!(annotations, fakeapi::web::deployment("v2")["metadata"]["annotations"]);
     assert_eq!(patch.as_array().unwrap().len(), 3, "nothing else of the Deployment is touched");
 }

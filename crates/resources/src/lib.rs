@@ -1,0 +1,38 @@
+//! Sluice's custom resources: types, schemas, validation, and conversion to and from engine types.
+//!
+//! [`statefulset_rollout`] holds the group `bedrock.operator.slack.com`, [`rollout`] the group
+//! `rollouts.kruise.io`, and [`checks`] the group `sluice.dev`. [`crds`] builds the CRDs, [`parse`] reads
+//! YAML, and [`finding`] defines validation results. [`progress`] reads a status. This crate uses no client
+//! and no clock.
+
+pub mod rollout;
+pub mod statefulset_rollout;
+pub mod canonical;
+pub mod checkpoint;
+pub mod checks;
+pub mod crds;
+pub mod domains;
+pub mod group;
+pub mod finding;
+pub mod step_check;
+mod notice;
+mod on_failure;
+pub mod history;
+pub mod locate;
+pub mod parse;
+pub mod progress;
+pub mod rejection;
+pub mod slack;
+pub mod structural;
+pub mod update_rules;
+
+pub use crds::{crd_manifests, crds, generated_files, to_yaml};
+pub use finding::{Finding, FindingKind, Severity};
+pub use notice::StoredNotice;
+pub use on_failure::FailurePolicy;
+pub use parse::{ParseError, parse};
+
+/// Clamps a Pod count to the range of `u32`.
+fn narrow(number: i64) -> u32 {
+    u32::try_from(number.max(0)).unwrap_or(u32::MAX)
+}

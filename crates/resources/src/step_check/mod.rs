@@ -1,0 +1,44 @@
+//! A rollout's side of its checks: the annotations that steer them, and `status.check`.
+
+mod inputs;
+mod status;
+
+pub use inputs::{Baseline, ReadyPod, RejectedTime, Routed};
+pub use status::{CheckRecord, CheckStatus, PastLook, Waiver};
+
+use std::collections::BTreeMap;
+
+use engine::checks::{self, Request};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+
+/// Waives the step that it names as `REVISION/STEP`.
+pub const SKIP_ANNOTATION: &str = "sluice.dev/skip-check";
+/// Says why.
+pub const NOTE_ANNOTATION: &str = "sluice.dev/skip-check-note";
+/// Clears the failure of the attempt that it names by `status.check.since`.
+pub const RETRY_ANNOTATION: &str = "sluice.dev/retry-check";
+
+/// What a rollout's annotations ask for.
+pub fn request(rollout: &ObjectMeta) -> Request {
+    let Some(annotations) = &rollout.annotations else { return Request::default() };
+    let value = |name| annotations.get(name).filter(|it: &&String| !it.is_empty());
+    Request {
+        name: crate::checks::named(annotations).map(str::to_owned),
+        skip: value(SKIP_ANNOTATION).cloned(),
+        note: value(NOTE_ANNOTATION).cloned(),
+        retry: value(RETRY_ANNOTATION).and_then(|it| it.parse().ok()),
+    }
+}
+
+/// The annotations that waive the step of `check`.
+pub fn skip(check: &checks::CheckStatus, note: &str) -> BTreeMap<String, String> {
+    [(SKIP_ANNOTATION.into(), check.watch.id()), (NOTE_ANNOTATION.into(), note.into())].into()
+}
+
+/// The annotation that clears the failure of `check`, and no later one.
+pub fn retry(check: &checks::CheckStatus) -> BTreeMap<String, String> {
+    [(RETRY_ANNOTATION.into(), check.watch.since.to_string())].into()
+}
+
+#[cfg(test)]
+mod tests;

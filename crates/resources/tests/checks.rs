@@ -1,0 +1,233 @@
+//! A RolloutCheck's validation and defaults, and the annotation that names it.
+
+use engine::analysis::{CheckResult, Number, OnNoData, Reason, Rule, Tolerance, Verdict, Worse};
+use resources::checks::{CheckReport, RolloutCheckSpec, preset_names, validate};
+use resources::{Severity, parse, rollout};
+use serde_json::{Value, json};
+
+fn manifest(spec: &str) -> Value {
+    let head = "apiVersion: sluice.dev/v1alpha1\nkind: RolloutCheck\nmetadata: {name: web}";
+    parse(&format!("{head}\nspec: {spec}")).expect("YAML").remove(0)
+}
+
+fn findings(object: &Value) -> Vec<String> {
+    validate(object).iter().map(ToString::to_string).collect()
+}
+
+fn typed(spec: &str) -> RolloutCheckSpec {
+    serde_json::from_value(manifest(spec)["spec"].take()).expect("a spec")
+}
+
+#[track_caller]
+fn only(spec: &str, expect: &str) {
+    let found = findings(&manifest(spec));
+    assert!(matches!(&found[..], [one] if one.starts_with(expect)), "{spec}: {found:#?}");
+}
+
+const SOUND: &str = "{checks: [
+    {name: cpu, query: 'cpu{$pods}'},
+    {name: errors, query: 'e{$pods}', dividedBy: 'r{$pods}', tolerance: 0.005, onNoData: Skip},
+    {name: served, query: 'label_replace(r{$pods,a=~\"b$\"}, \"$1\")', worse: Lower, tolerancePercent: 0},
+    {name: backlog, query: 'sum(q{namespace=\"$namespace\"})', max: 10000, worse: Higher},
+    {name: up, query: 'up{$pods}', min: -1},
+    {name: smoke, url: 'https://$name.example:8443/$revision?to=a@b', onNoData: Hold}]}";
+
+#[test]
+fn a_sound_spec_has_no_findings_and_gets_its_defaults() {
+    assert_eq!(findings(&manifest(SOUND)), [""; 0]);
+    let spec = typed(SOUND).to_engine().unwrap();
+    assert_eq!((spec.duration_seconds, spec.warm_up_seconds), (600, 60));
+    assert_eq!((spec.pod_label.as_str(), spec.namespace_label.as_str()), ("pod", "namespace"));
+    let number = |value| Number::new(value).unwrap();
+    let compare = |worse, tolerance| Some(Rule::Compare { worse, tolerance });
+    assert_eq!(
+        Vec::from_iter(spec.checks.iter().map(|it| it.query().map(|query| query.rule))),
+        [
+            compare(Worse::Higher, Tolerance::Percent(number(20.0))),
+            compare(Worse::Higher, Tolerance::Amount(number(0.005))),
+            compare(Worse::Lower, Tolerance::Percent(number(0.0))),
+            Some(Rule::Max(number(10000.0))),
+            Some(Rule::Min(number(-1.0))),
+            None,
+        ]
+    );
+    assert_eq!([0, 1].map(|it| spec.checks[it].on_no_data), [OnNoData::Hold, OnNoData::Skip]);
+}
+
+#[test]
+fn each_mistake_in_a_check_is_told_once_at_its_field() {
+    for (fields, expect) in [
+        ("", ": needs a `preset`, a `query` or a `url`"),
+        ("preset: errors", ".preset: \"errors\" is not one of cpu, memory"),
+        ("preset: cpu, query: $pods", ".query: cannot go with `preset`"),
+        ("preset: cpu, dividedBy: $pods", ".dividedBy: cannot go with `preset`"),
+        ("preset: cpu, url: 'http://a'", ".url: cannot go with `preset`"),
+        ("preset: cpu, worse: Lower", ".worse: cannot go with `preset`"),
+        ("preset: cpu, max: 1, tolerance: 1", ".tolerance: cannot go with `max`"),
+        ("preset: cpu, steps: [1, 0]", ".steps[1]: is 0"),
+        ("preset: cpu, steps: [50%]", ".steps[0]: must be a whole number"),
+        ("preset: cpu, podLabel: k8s.pod.name", ".podLabel: \"k8s.pod.name\" is no label name"),
+        ("preset: cpu, podLabel: namespace", ".podLabel: is the same as"),
+        ("url: 'http://a', podLabel: a", ".podLabel: cannot go with `url`"),
+        ("url: 'http://a', followsLoad: true", ".followsLoad: cannot go with `url`"),
+        ("query: ' '", ".query: is empty"),
+        ("query: up", ".query: has no $pods"),
+        ("query: 'a{$pod}'", ".query: has the unknown variable \"$pod\""),
+        ("query: 'a{$pods}[$__rate_interval]'", ".query: has the unknown variable"),
+        ("query: $pods, dividedBy: $pods $x", ".dividedBy: has the unknown variable"),
+        ("query: a, dividedBy: $pods, max: 1", ".dividedBy: has $pods, but"),
+        ("query: $pods, url: 'http://a'", ".url: cannot go with `query`"),
+        ("query: $pods, max: 2, min: 1", ".min: cannot go with `max`"),
+        ("query: $pods, max: 2, tolerance: 1", ".tolerance: cannot go with `max`"),
+        ("query: $pods, min: 2, tolerancePercent: 1", ".tolerancePercent: cannot go with `min`"),
+        ("query: $pods, tolerance: 1, tolerancePercent: 1", ".tolerance: cannot go with"),
+        ("query: $pods, max: 2, worse: Lower", ".worse: contradicts `max`"),
+        ("query: $pods, min: 2, worse: Higher", ".worse: contradicts `min`"),
+        ("query: $pods, tolerance: -1", ".tolerance: is -1, but must be 0 or more"),
+        ("query: $pods, tolerancePercent: 20%", ".tolerancePercent: must be a number"),
+        ("query: $pods, worse: higher", ".worse: \"higher\" is not one of Higher, Lower"),
+        ("query: $pods, max: 1, onNodata: Skip", ".onNodata: is not a field"),
+        ("url: 'http://a', max: 1", ".max: cannot go with `url`"),
+        ("url: 'http://a', dividedBy: b", ".dividedBy: cannot go with `url`"),
+        ("url: 'http://a', worse: Lower", ".worse: cannot go with `url`"),
+        ("url: 'ftp://a'", ".url: must begin with"),
+        ("url: 'http:///a'", ".url: has no host"),
+        ("url: 'http://me:pass@a'", ".url: holds credentials"),
+        ("url: 'http://a:99999/'", ".url: has a port above"),
+        ("url: 'http://a/b c'", ".url: has a space"),
+        ("url: 'http://a/$pods'", ".url: has $pods"),
+        ("url: 'http://a/$version'", ".url: has the unknown variable"),
+    ] {
+        only(
+            &format!("{{checks: [{{name: a, {fields}}}]}}"),
+            &format!("error: spec.checks[0]{expect}"),
+        );
+    }
+}
+
+#[test]
+fn each_mistake_in_the_spec_is_told_once_at_its_field() {
+    let check = |name: &str| format!("{{name: '{name}', url: 'http://a'}},");
+    let (one, eleven) = (check("a"), String::from_iter((0..11).map(|it| check(&it.to_string()))));
+    for (checks, more, expect) in [
+        ("", "", "checks: is empty"),
+        (&eleven, "", "checks: has 11 entries"),
+        (&one.repeat(2), "", "checks[1].name: \"a\" is an earlier check's name"),
+        (&check("../a"), "", "checks[0].name: \"../a\" is no DNS label"),
+        (&check("a.b"), "", "checks[0].name: \"a.b\" is no DNS label"),
+        (&one, "durationSeconds: 0", "durationSeconds: is 0"),
+        (&one, "durationSeconds: 605", "durationSeconds: is 605, but must be a multiple of ten"),
+        (&one, "rangeSeconds: 0", "rangeSeconds: is 0"),
+        (&one, "warmUpSeconds: -1", "warmUpSeconds: is -1"),
+        (&one, "podLabel: 'a\"b'", "podLabel: "),
+        (&one, "namespaceLabel: ''", "namespaceLabel: "),
+        (&one, "podLabel: namespace", "podLabel: is the same as"),
+    ] {
+        only(&format!("{{checks: [{checks}], {more}}}"), &format!("error: spec.{expect}"));
+    }
+    only("{checks: [null]}", "error: spec: cannot be read");
+    assert!(typed("{checks: [{name: a, query: '${pods}'}]}").to_engine().is_err());
+    only("null", "error: spec: is missing");
+    assert_eq!(typed("{checks: []}").to_engine().unwrap_err().path, "spec.checks");
+}
+
+#[test]
+fn what_is_probably_not_meant_is_a_warning() {
+    only("{checks: [{name: a, query: $pods}]}", "warning: spec.checks: has only comparisons");
+    only("{rangeSeconds: 60, checks: [{name: a, query: a, max: 1}]}", "warning: spec.rangeSeconds");
+    only(
+        "{checks: [{name: a, query: $pods, dividedBy: b, max: 1}]}",
+        "warning: spec.checks[0].dividedBy",
+    );
+    only(
+        "{checks: [{name: a, url: 'http://a/${name}'}]}",
+        "warning: spec.checks[0].url: has ${name}",
+    );
+    only(
+        "{checks: [{name: a, query: 'a{pod=~\"$pods\"}', max: 1}]}",
+        "warning: spec.checks[0].query: has $pods in quotes",
+    );
+}
+
+#[test]
+fn an_annotation_that_cannot_work_is_a_warning() {
+    let warnings = |metadata: Value| -> Vec<String> {
+        let rollout = json!({"apiVersion": "rollouts.kruise.io/v1beta1", "kind": "Rollout", "metadata": metadata});
+        let all = rollout::validate(&rollout, &rollout::ValidationContext::default()).into_iter();
+        let all =
+            all.filter(|it| it.severity == Severity::Warning && it.path.starts_with("metadata"));
+        all.map(|it| it.message).collect()
+    };
+    assert_eq!(warnings(json!({"annotations": {"sluice.dev/check": "web.eu"}})), [""; 0]);
+    assert_eq!(warnings(json!({"annotations": {"sluice.dev/skip-check": "abc/2"}})), [""; 0]);
+    for (metadata, expect) in [
+        (json!({"annotations": {"sluice.dev/check": "shop/web"}}), "every step will be held"),
+        (json!({"annotations": {"sluice.dev/checks": "web"}}), "did you mean \"sluice.dev/check\""),
+        (json!({"annotations": {"sluice.dev/skip-check": "true"}}), "skips nothing"),
+        (json!({"labels": {"sluice.dev/check": "web"}}), "no effect as a label"),
+    ] {
+        let found = warnings(metadata);
+        assert!(matches!(&found[..], [one] if one.contains(expect)), "{found:?}");
+    }
+}
+
+#[test]
+fn a_report_has_every_key_and_is_read_back() {
+    let result =
+        CheckResult::without_numbers("cpu", Verdict::Skipped, Reason::NoData, "why".into());
+    let result = CheckResult { limit: Number::new(0.5), ..result };
+    let report = CheckReport::from(&result);
+    assert_eq!(
+        json!(report),
+        json!({"name": "cpu", "verdict": "Skipped", "reason": "NoData", "updated": null, "stable": null,
+            "limit": 0.5, "message": "why"})
+    );
+    assert_eq!(report.to_engine(), Some(result));
+}
+
+#[test]
+fn a_preset_is_a_sound_query_by_the_checks_label_and_the_specs_range() {
+    for name in preset_names() {
+        let mut spec = typed(&format!(
+            "{{rangeSeconds: 300, podLabel: outer, checks: [{{name: a, preset: {name}, podLabel: own, max: 1}}]}}"
+        ));
+        (spec.checks, spec.range_seconds) = (spec.expanded_checks(), None);
+        spec.checks[0].preset = None;
+        assert_eq!(spec.findings(), [], "{name}");
+        let spec = spec.to_engine().unwrap();
+        let text = spec.checks[0].query().unwrap().text();
+        assert_eq!(text.matches("by (").count(), text.matches("by (own").count(), "{text}");
+        assert_eq!(
+            spec.settling(&spec.checks[0]).as_secs(),
+            if name == "memory" { 60 } else { 360 }
+        );
+    }
+    assert!(typed("{checks: [{name: a, preset: newer}]}").to_engine().is_err());
+    let slow = typed("{durationSeconds: 3600, checks: [{name: a, preset: restarts}]}");
+    assert!(slow.expanded_checks()[0].query.as_ref().unwrap().contains("[720s]"));
+}
+
+#[test]
+fn a_checks_own_numbers_replace_the_rule_of_its_preset() {
+    let number = |value| Number::new(value).unwrap();
+    let amount =
+        |it| Rule::Compare { worse: Worse::Higher, tolerance: Tolerance::Amount(number(it)) };
+    let drop =
+        |it| Rule::Compare { worse: Worse::Lower, tolerance: Tolerance::Percent(number(it)) };
+    for (fields, rule, follows_load) in [
+        ("cpu", Rule::default(), true),
+        ("cpu, followsLoad: false", Rule::default(), false),
+        ("otel-errors", amount(0.005), false),
+        ("otel-errors, max: 0.1", Rule::Max(number(0.1)), false),
+        ("istio-throughput", drop(50.0), true),
+        ("istio-throughput, tolerancePercent: 30", drop(30.0), true),
+        ("istio-throughput, min: 3", Rule::Min(number(3.0)), true),
+        ("restarts", Rule::Max(number(0.05)), false),
+        ("restarts, tolerance: 1", amount(1.0), false),
+    ] {
+        let spec =
+            typed(&format!("{{checks: [{{name: a, preset: {fields}}}]}}")).to_engine().unwrap();
+        let query = spec.checks[0].query().unwrap();
+        assert_eq!((query.rule, query.follows_load), (rule, Some(follows_load)), "{fields}");
+    }
+}
