@@ -3,8 +3,10 @@
 
 use engine::analysis::{Forecast, Spec, StepShape, forecast};
 use engine::quantity::IntOrPercent;
-use resources::checks::{FIELDS, OnNoData, RolloutCheckSpec, Worse, preset_names};
-use resources::{Finding, Severity};
+use resources::checks::{
+    FIELDS, OnNoData, RolloutCheckSpec, Worse, preset_names, without_percent_sign,
+};
+use resources::{Finding, Remedy, Severity};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Number, Value, json};
@@ -159,22 +161,39 @@ pub(crate) fn report(of: &Orchestration, severity: Severity, path: &str, out: &m
 
 /// Words a finding about the RolloutCheck with the keys of this file.
 fn add(finding: &Finding, path: &str, out: &mut Mistakes) {
-    let (mut place, mut text) = (finding.path.clone(), finding.message.clone());
-    for field in FIELDS {
-        place = place.replace(field, &snake_case(field));
-        text = text.replace(&format!("`{field}`"), &format!("\"{}\"", snake_case(field)));
-    }
-    let (problem, mut remedy) = match (text.rsplit_once("; "), text.split_once(", but ")) {
-        (Some((problem, remedy)), _) => (problem, format!("{remedy}.")),
-        (None, Some((problem, rule))) => (problem, format!("It {rule}.")),
-        (None, None) => (text.as_str(), "Correct it.".to_owned()),
-    };
+    let place =
+        FIELDS.iter().fold(finding.path.clone(), |path, it| path.replace(it, &snake_case(it)));
     let key = place.rsplit('.').next().unwrap_or_default();
-    if let Some(first) = remedy.get_mut(..1) {
+    let inside = place.strip_prefix("spec").unwrap_or_default();
+    let remedy = finding.remedy.as_ref().map_or_else(|| "Correct it.".to_owned(), sentence);
+    out.add(
+        format!("{path}.check{inside}"),
+        format!("{key} {}", with_keys(&finding.message)),
+        remedy,
+    );
+}
+
+/// What to write instead of a percentage, if `key` is one of a check's numbers.
+pub(crate) fn percentage_remedy(key: &str, value: &Value) -> Option<String> {
+    let field = FIELDS.into_iter().find(|it| snake_case(it) == key).unwrap_or(key);
+    without_percent_sign(field, value).as_ref().map(sentence)
+}
+
+fn sentence(remedy: &Remedy) -> String {
+    let mut text = match remedy {
+        Remedy::Action(action) => format!("{action}."),
+        Remedy::Rule(rule) => format!("it {rule}."),
+    };
+    if let Some(first) = text.get_mut(..1) {
         first.make_ascii_uppercase();
     }
-    let inside = place.strip_prefix("spec").unwrap_or_default();
-    out.add(format!("{path}.check{inside}"), format!("{key} {problem}"), remedy);
+    with_keys(&text)
+}
+
+fn with_keys(text: &str) -> String {
+    FIELDS.iter().fold(text.to_owned(), |text, field| {
+        text.replace(&format!("`{field}`"), &format!("\"{}\"", snake_case(field)))
+    })
 }
 
 fn snake_case(field: &str) -> String {

@@ -45,7 +45,7 @@ pub(crate) fn value(key: &str, value: &Value) -> Option<String> {
             "Write one number, and the others as \"cluster_overrides: {CLUSTER: {replicas: N}}\"."
         }
         DIRECTIVE if value == "delete" => "To delete a map, write null in its place.",
-        _ => return None,
+        _ => return crate::check::percentage_remedy(key, value),
     };
     Some(remedy.to_owned())
 }

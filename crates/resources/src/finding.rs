@@ -19,10 +19,21 @@ pub struct Finding {
     pub severity: Severity,
     /// Field path as the API server writes it, such as `spec.statefulset.spec.template`.
     pub path: String,
-    /// What is wrong and what to write instead; without the path.
+    /// What is wrong, without the path. Without a `remedy`, it also says what to write instead.
     pub message: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub remedy: Option<Remedy>,
     #[serde(skip)]
     pub kind: FindingKind,
+}
+
+/// How to mend a field, for formats that show it apart from the problem.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub enum Remedy {
+    /// What to do, such as "remove it".
+    Action(String),
+    /// What holds for the field, such as "must be 0 or more".
+    Rule(String),
 }
 
 /// The findings that a caller words or weighs in its own way.
@@ -55,16 +66,26 @@ impl Finding {
             severity: Severity::Error,
             path: path.into(),
             message: message.into(),
+            remedy: None,
             kind: FindingKind::Other,
         }
     }
 
     pub fn warning(path: impl Into<String>, message: impl Into<String>) -> Self {
-        Self {
-            severity: Severity::Warning,
-            path: path.into(),
-            message: message.into(),
-            kind: FindingKind::Other,
+        Self { severity: Severity::Warning, ..Self::error(path, message) }
+    }
+
+    /// With what to do about it.
+    pub fn with_action(self, action: impl Into<String>) -> Self {
+        Self { remedy: Some(Remedy::Action(action.into())), ..self }
+    }
+
+    /// The message and its remedy in one sentence.
+    pub fn text(&self) -> String {
+        match &self.remedy {
+            Some(Remedy::Action(action)) => format!("{}; {action}", self.message),
+            Some(Remedy::Rule(rule)) => format!("{}, but {rule}", self.message),
+            None => self.message.clone(),
         }
     }
 }
@@ -75,6 +96,6 @@ impl fmt::Display for Finding {
             Severity::Error => "error",
             Severity::Warning => "warning",
         };
-        write!(f, "{severity}: {}: {}", self.path, self.message)
+        write!(f, "{severity}: {}: {}", self.path, self.text())
     }
 }

@@ -11,6 +11,7 @@ pub mod canonical;
 pub mod checkpoint;
 pub mod checks;
 pub mod crds;
+pub mod details;
 pub mod domains;
 pub mod group;
 pub mod finding;
@@ -27,7 +28,7 @@ pub mod structural;
 pub mod update_rules;
 
 pub use crds::{crd_manifests, crds, generated_files, to_yaml};
-pub use finding::{Finding, FindingKind, Severity};
+pub use finding::{Finding, FindingKind, Remedy, Severity};
 pub use notice::StoredNotice;
 pub use on_failure::FailurePolicy;
 pub use parse::{ParseError, parse};

@@ -231,3 +231,23 @@ fn a_checks_own_numbers_replace_the_rule_of_its_preset() {
         assert_eq!((query.rule, query.follows_load), (rule, Some(follows_load)), "{fields}");
     }
 }
+
+#[test]
+fn a_limit_that_cannot_be_meant_has_its_remedy() {
+    for (fields, severity, remedy) in [
+        ("otel-errors, max: 5", Severity::Warning, "0.05 for 5%"),
+        ("istio-errors, max: 1", Severity::Warning, "0.05 for 5%"),
+        ("linkerd-errors, min: 0.99", Severity::Warning, "use `max`"),
+        ("otel-throughput, max: 100", Severity::Warning, "use `min`"),
+        ("otel-errors, max: 5%", Severity::Error, "write 0.05"),
+        ("otel-errors, tolerance: 0.7 %", Severity::Error, "write 0.007, or"),
+        ("cpu, tolerancePercent: 20%", Severity::Error, "write 20"),
+    ] {
+        let found = validate(&manifest(&format!("{{checks: [{{name: a, preset: {fields}}}]}}")));
+        let [one] = &found[..] else { panic!("{fields}: {found:?}") };
+        assert!(one.severity == severity && one.text().contains(remedy), "{one}");
+    }
+    for fields in ["otel-errors, max: 0.05", "otel-throughput, min: 5", "otel-latency, max: 5"] {
+        assert_eq!(typed(&format!("{{checks: [{{name: a, preset: {fields}}}]}}")).findings(), []);
+    }
+}

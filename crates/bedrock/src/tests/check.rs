@@ -76,6 +76,9 @@ fn a_mistake_in_a_check_has_its_line_and_the_keys_of_the_file() {
         ("300", "305", 12, "duration_seconds"),
         ("0.005", "0.5%", 17, "must be a number"),
         ("errors_total{$pods}", "errors_total{$pods,$pod}", 15, "$pod"),
+        ("max: 100", "max: 5%", 20, "For a share of 5%, write 0.05."),
+        ("tolerance: 0.005", "tolerance_percent: 5%", 17, "Write 5."),
+        ("query: sum(queue_length)", "query: ' '", 19, "Fill it in."),
         ("name: backlog", "name: errors", 18, "errors"),
         (
             "tolerance: 0.005",

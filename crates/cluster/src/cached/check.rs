@@ -36,7 +36,7 @@ impl From<Raw> for CachedCheck {
         let hash = resources::canonical::fingerprint(&spec);
         let spec = RolloutCheckSpec::deserialize(spec).map_err(|error| error.to_string());
         let spec =
-            spec.and_then(|it| it.to_engine().map_err(|it| format!("{}: {}", it.path, it.message)));
+            spec.and_then(|it| it.to_engine().map_err(|it| format!("{}: {}", it.path, it.text())));
         Self {
             key: metadata.key(),
             resource_version: metadata.resource_version,

@@ -93,7 +93,7 @@ pub(super) fn demote(findings: &mut [Finding], known: impl Fn(&Finding) -> bool)
 }
 
 pub(super) fn words(findings: &[Finding]) -> Vec<String> {
-    findings.iter().map(|finding| format!("{}: {}", finding.path, finding.message)).collect()
+    findings.iter().map(|finding| format!("{}: {}", finding.path, finding.text())).collect()
 }
 
 /// Joins all errors into one message, in the API server's format.

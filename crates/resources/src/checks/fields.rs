@@ -1,5 +1,6 @@
 //! The rules for the fields of one check.
 
+use std::fmt::Display;
 use std::num::IntErrorKind;
 
 use engine::analysis::{PODS, Spec, VARIABLES, variables_in};
@@ -7,7 +8,7 @@ use engine::analysis::{PODS, Spec, VARIABLES, variables_in};
 use super::preset::Preset;
 use super::schema::LONGEST_TEXT;
 use super::{CheckSpec, Worse, preset_names};
-use crate::finding::{Finding, Severity};
+use crate::finding::{Finding, Remedy, Severity};
 use crate::update_rules::label::is_dns_label;
 use crate::update_rules::quoted;
 
@@ -20,14 +21,22 @@ pub(super) struct Fields<'a> {
 }
 
 impl Fields<'_> {
-    pub(super) fn error(&mut self, field: &str, message: impl Into<String>) {
-        self.add(Severity::Error, field, message.into());
+    pub(super) fn error(&mut self, field: &str, problem: &str, action: &str) {
+        self.findings.push(Finding::error(self.path_of(field), problem).with_action(action));
     }
 
-    pub(super) fn add(&mut self, severity: Severity, field: &str, message: String) {
-        let path =
-            if field.is_empty() { self.path.clone() } else { format!("{}.{field}", self.path) };
-        self.findings.push(Finding { severity, ..Finding::error(path, message) });
+    pub(super) fn warning(&mut self, field: &str, problem: &str, action: &str) {
+        self.findings.push(Finding::warning(self.path_of(field), problem).with_action(action));
+    }
+
+    /// An error for a `value` that breaks a `rule`.
+    pub(super) fn breaks(&mut self, field: &str, value: impl Display, rule: &str) {
+        let error = Finding::error(self.path_of(field), format!("is {value}"));
+        self.findings.push(Finding { remedy: Some(Remedy::Rule(rule.to_owned())), ..error });
+    }
+
+    fn path_of(&self, field: &str) -> String {
+        if field.is_empty() { self.path.clone() } else { format!("{}.{field}", self.path) }
     }
 
     /// `podLabel` and `namespaceLabel`, which replace those of `outer`.
@@ -38,8 +47,11 @@ impl Fields<'_> {
         if pod.or(namespace).is_some()
             && pod.unwrap_or(&outer.pod_label) == namespace.unwrap_or(&outer.namespace_label)
         {
-            let message = "is the same as `namespaceLabel`; name the label of the Pod's name";
-            self.error("podLabel", message);
+            self.error(
+                "podLabel",
+                "is the same as `namespaceLabel`",
+                "name the label of the Pod's name",
+            );
         }
     }
 
@@ -50,16 +62,20 @@ impl Fields<'_> {
             && label.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
         if !is_name {
             let rule = "use letters, digits and \"_\", and begin with no digit";
-            self.error(field, format!("{} is no label name of Prometheus; {rule}", quoted(label)));
+            self.error(field, &format!("{} is no label name of Prometheus", quoted(label)), rule);
         }
     }
 
     pub(super) fn name(&mut self, check: &CheckSpec, earlier: &[CheckSpec]) {
         let name = quoted(&check.name);
         if !is_dns_label(&check.name) {
-            self.error("name", format!("{name} is no DNS label; use up to 63 {NAME_RULE}"));
+            self.error(
+                "name",
+                &format!("{name} is no DNS label"),
+                &format!("use up to 63 {NAME_RULE}"),
+            );
         } else if earlier.iter().any(|other| other.name == check.name) {
-            self.error("name", format!("{name} is an earlier check's name; choose another"));
+            self.error("name", &format!("{name} is an earlier check's name"), "choose another");
         }
     }
 
@@ -71,25 +87,29 @@ impl Fields<'_> {
         }
         for (field, value) in numbers(check) {
             match value {
-                Some(value) if !value.is_finite() => self.error(field, "must be a finite number"),
+                Some(value) if !value.is_finite() => {
+                    self.breaks(field, value, "must be a finite number")
+                }
                 Some(value) if value < 0.0 && field.starts_with("tolerance") => {
-                    self.error(field, format!("is {value}, but must be 0 or more"));
+                    self.breaks(field, value, "must be 0 or more");
                 }
                 _ => {}
             }
         }
         for (index, step) in check.steps.iter().flatten().enumerate() {
             if !i32::try_from(*step).is_ok_and(i32::is_positive) {
-                let message = format!("is {step}, but must be from 1 to {}", i32::MAX);
-                self.error(&format!("steps[{index}]"), message);
+                let rule = format!("must be from 1 to {}", i32::MAX);
+                self.breaks(&format!("steps[{index}]"), step, &rule);
             }
         }
         if let Some(preset) = &check.preset {
             return self.preset(check, preset);
         }
         match (&check.query, &check.url) {
-            (Some(_), Some(_)) => self.error("url", "cannot go with `query`; make them two checks"),
-            (None, None) => self.error("", "needs a `preset`, a `query` or a `url`"),
+            (Some(_), Some(_)) => {
+                self.error("url", "cannot go with `query`", "make them two checks")
+            }
+            (None, None) => self.error("", "needs a `preset`, a `query` or a `url`", "add one"),
             (Some(query), None) => self.query(check, query),
             (None, Some(url)) => self.url(check, url.trim()),
         }
@@ -98,29 +118,34 @@ impl Fields<'_> {
     fn text(&mut self, field: &str, text: &str) {
         let length = text.chars().count();
         if text.trim().is_empty() {
-            self.error(field, "is empty");
+            self.error(field, "is empty", "fill it in");
         } else if length > LONGEST_TEXT {
             let message = format!("has {length} characters, at most {LONGEST_TEXT} are allowed");
-            self.error(field, message);
+            self.error(field, &message, "shorten it");
         } else if let Some(name) = variables_in(text).find(|name| !VARIABLES.contains(name)) {
             let known = VARIABLES.map(|name| format!("${name}")).join(", ");
             let name = quoted(&format!("${name}"));
-            self.error(field, format!("has the unknown variable {name}; there are {known}"));
+            self.error(
+                field,
+                &format!("has the unknown variable {name}"),
+                &format!("there are {known}"),
+            );
         } else if let Some(name) = VARIABLES.iter().find(|it| text.contains(&format!("${{{it}}}")))
         {
-            let message = format!("has ${{{name}}}, which Sluice does not replace; write ${name}");
-            self.add(Severity::Warning, field, message);
+            let message = format!("has ${{{name}}}, which Sluice does not replace");
+            self.warning(field, &message, &format!("write ${name}"));
         } else if ["\"$pods", "'$pods"].iter().any(|it| text.contains(it)) {
-            let message =
-                "has $pods in quotes, but it stands for whole label matchers; write metric{$pods}";
-            self.add(Severity::Warning, field, message.to_owned());
+            let message = "has $pods in quotes, but it stands for whole label matchers";
+            self.warning(field, message, "write metric{$pods}");
         }
     }
 
     fn preset(&mut self, check: &CheckSpec, preset: &str) {
-        if Preset::named(preset).is_none() {
+        if let Some(preset) = Preset::named(preset) {
+            self.limit_of_preset(check, preset);
+        } else {
             let known = preset_names().join(", ");
-            self.error("preset", format!("is {}, but must be one of {known}", quoted(preset)));
+            self.breaks("preset", quoted(preset), &format!("must be one of {known}"));
         }
         let others = [
             ("query", check.query.is_some()),
@@ -131,16 +156,39 @@ impl Fields<'_> {
         for (field, _) in others.into_iter().filter(|(_, is_set)| *is_set) {
             self.error(
                 field,
-                "cannot go with `preset`, which brings its own query; remove one of them",
+                "cannot go with `preset`, which brings its own query",
+                "remove one of them",
             );
         }
         self.rule(check);
     }
 
+    /// Warns of a limit that would pass the very release that its preset is meant to stop.
+    fn limit_of_preset(&mut self, check: &CheckSpec, preset: Preset) {
+        match (preset, check.max, check.min) {
+            (Preset::Errors(_), Some(max), None) if max >= 1.0 => self.warning(
+                "max",
+                &format!("is {max}, which a share of failed requests, from 0 to 1, never exceeds"),
+                "write a fraction, such as 0.05 for 5%",
+            ),
+            (Preset::Errors(_), None, Some(_)) => self.warning(
+                "min",
+                "fails a version with too few errors, and passes one with many",
+                "use `max`, such as 0.05 for 5%",
+            ),
+            (Preset::Throughput(_), Some(_), None) => self.warning(
+                "max",
+                "passes a version that serves no requests",
+                "use `min`, or remove it to compare with the stable Pods",
+            ),
+            _ => {}
+        }
+    }
+
     fn rule(&mut self, check: &CheckSpec) {
         let limit = match (check.max, check.min) {
             (Some(_), Some(_)) => {
-                return self.error("min", "cannot go with `max`; make them two checks");
+                return self.error("min", "cannot go with `max`", "make them two checks");
             }
             (Some(_), None) => Some(("max", Worse::Higher)),
             (None, Some(_)) => Some(("min", Worse::Lower)),
@@ -148,36 +196,39 @@ impl Fields<'_> {
         };
         if let Some((limit, worse)) = limit {
             for (field, _) in numbers(check).into_iter().take(2).filter(|(_, it)| it.is_some()) {
-                let why = "which replaces the comparison; remove one of them";
-                self.error(field, format!("cannot go with `{limit}`, {why}"));
+                let problem = format!("cannot go with `{limit}`, which replaces the comparison");
+                self.error(field, &problem, "remove one of them");
             }
             if check.worse.is_some_and(|written| written != worse) {
-                self.error("worse", format!("contradicts `{limit}`; remove it"));
+                self.error("worse", &format!("contradicts `{limit}`"), "remove it");
             }
         } else if check.tolerance.is_some() && check.tolerance_percent.is_some() {
-            self.error("tolerance", "cannot go with `tolerancePercent`; remove one of them");
+            self.error("tolerance", "cannot go with `tolerancePercent`", "remove one of them");
         }
     }
 
     fn query(&mut self, check: &CheckSpec, query: &str) {
         self.rule(check);
-        let path = format!("{}.query", self.path);
+        let path = self.path_of("query");
         let is_error = |it: &Finding| it.path == path && it.severity == Severity::Error;
         let has_error = self.findings.iter().any(is_error);
         match (has_pods(query), check.divided_by.as_deref().map(has_pods)) {
             _ if has_error => {}
             (false, _) if check.max.or(check.min).is_none() => self.error(
                 "query",
-                "has no $pods, so there are no Pods to compare; put $pods among its label matchers, \
-                 or set `max` or `min`",
+                "has no $pods, so there are no Pods to compare",
+                "put $pods among its label matchers, or set `max` or `min`",
             ),
             (false, Some(true)) => {
-                self.error("dividedBy", "has $pods, but `query` has not; use it in both or neither");
+                self.error(
+                    "dividedBy",
+                    "has $pods, but `query` has not",
+                    "use it in both or neither",
+                );
             }
             (true, Some(false)) => {
-                let message = "has no $pods, but must give a series for each Pod as `query` does; \
-                               put $pods among its label matchers";
-                self.add(Severity::Warning, "dividedBy", message.to_owned());
+                let message = "has no $pods, but must give a series for each Pod as `query` does";
+                self.warning("dividedBy", message, "put $pods among its label matchers");
             }
             _ => {}
         }
@@ -193,22 +244,22 @@ impl Fields<'_> {
         ];
         let numbers = numbers(check).map(|(field, value)| (field, value.is_some()));
         for (field, _) in others.into_iter().chain(numbers).filter(|(_, is_set)| *is_set) {
-            self.error(field, "cannot go with `url`, which is judged by its status; remove it");
+            self.error(field, "cannot go with `url`, which is judged by its status", "remove it");
         }
         let rest = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://"));
-        let problem = match rest.and_then(|rest| rest.split(['/', '?', '#']).next()) {
+        let (problem, action) = match rest.and_then(|rest| rest.split(['/', '?', '#']).next()) {
             _ if url.is_empty() => return,
-            None => "must begin with https:// or http://",
-            Some(host) if host.is_empty() || host.starts_with(':') => "has no host",
+            None => ("must begin with https:// or http://", "write the whole address"),
+            Some(host) if host.is_empty() || host.starts_with(':') => ("has no host", "add one"),
             Some(host) if host.contains('@') => {
-                "holds credentials, which are never sent; remove them"
+                ("holds credentials, which are never sent", "remove them")
             }
-            Some(host) if has_bad_port(host) => "has a port above 65535",
-            Some(_) if url.contains(char::is_whitespace) => "has a space in it; write %20",
-            Some(_) if has_pods(url) => "has $pods, which only a query can use; remove it",
+            Some(host) if has_bad_port(host) => ("has a port above 65535", "correct the port"),
+            Some(_) if url.contains(char::is_whitespace) => ("has a space in it", "write %20"),
+            Some(_) if has_pods(url) => ("has $pods, which only a query can use", "remove it"),
             Some(_) => return,
         };
-        self.error("url", problem);
+        self.error("url", problem, action);
     }
 }
 

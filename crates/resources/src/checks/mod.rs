@@ -15,7 +15,7 @@ pub use preset::preset_names;
 pub use report::{CheckReport, LookReport};
 pub use spec::{CheckSpec, FIELDS, OnNoData, RolloutCheck, RolloutCheckSpec, Worse};
 pub(crate) use validate::impossible_waiver;
-pub use validate::{impossible_name, validate};
+pub use validate::{impossible_name, validate, without_percent_sign};
 
 /// The API group.
 pub const GROUP: &str = "sluice.dev";

@@ -10,21 +10,17 @@ impl RolloutCheckSpec {
         let mut findings = Vec::new();
         for (index, check) in checks.iter().enumerate() {
             if let Some(lacking) = check.steps.iter().find(|it| !steps.contains(it)) {
-                let message = format!(
-                    "has {lacking}, which is no {word} of {owner}; choose from {}",
-                    list(steps)
-                );
-                findings.push(Finding::warning(format!("spec.checks[{index}].steps"), message));
+                let message = format!("has {lacking}, which is no {word} of {owner}");
+                let finding = Finding::warning(format!("spec.checks[{index}].steps"), message);
+                findings.push(finding.with_action(format!("choose from {}", list(steps))));
             }
         }
         let mut unchecked = steps.to_vec();
         unchecked.retain(|step| !checks.iter().any(|it| it.applies_to(*step)));
         if !unchecked.is_empty() {
-            let message = format!(
-                "has none for {word} {} of {owner}; extend the `steps` of a check, or add one without",
-                list(&unchecked)
-            );
-            findings.push(Finding::warning("spec.checks", message));
+            let message = format!("has none for {word} {} of {owner}", list(&unchecked));
+            let action = "extend the `steps` of a check, or add one without";
+            findings.push(Finding::warning("spec.checks", message).with_action(action));
         }
         findings
     }

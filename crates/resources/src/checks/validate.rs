@@ -11,7 +11,7 @@ use super::fields::{Fields, NAME_RULE};
 use super::preset::RANGE_SECONDS;
 use super::schema::MOST_CHECKS;
 use super::{API_VERSION, CHECK_ANNOTATION, KIND, RolloutCheck, RolloutCheckSpec};
-use crate::finding::{Finding, Severity};
+use crate::finding::{Finding, Remedy};
 use crate::step_check::SKIP_ANNOTATION;
 use crate::structural;
 use crate::update_rules::label::is_dns_name;
@@ -26,6 +26,7 @@ pub fn validate(object: &Value) -> Vec<Finding> {
     });
     let mut findings = structural::check(object, &SCHEMA);
     let is_sound = findings.is_empty();
+    explain_percent_signs(object, &mut findings);
     match RolloutCheckSpec::deserialize(&object["spec"]) {
         Ok(spec) => {
             let mut more = spec.findings();
@@ -56,6 +57,34 @@ pub fn validate(object: &Value) -> Vec<Finding> {
     }
     findings.sort_by_key(|finding| finding.severity);
     findings
+}
+
+/// The schema only knows that `5%` is no number.
+fn explain_percent_signs(object: &Value, findings: &mut [Finding]) {
+    for (index, check) in object["spec"]["checks"].as_array().into_iter().flatten().enumerate() {
+        for (field, value) in check.as_object().into_iter().flatten() {
+            let path = format!("spec.checks[{index}].{field}");
+            if let Some(finding) = findings.iter_mut().find(|it| it.path == path) {
+                finding.remedy = without_percent_sign(field, value);
+            }
+        }
+    }
+}
+
+/// What to write instead of a percentage, such as `5%`, in a check's `field`.
+pub fn without_percent_sign(field: &str, value: &Value) -> Option<Remedy> {
+    let percent = value.as_str()?.strip_suffix('%')?.trim();
+    // A division would print 0.7% as 0.006999999999999999.
+    let fraction: f64 = format!("{percent}e-2").parse().ok()?;
+    let share = format!("for a share of {percent}%, write {fraction}");
+    Some(Remedy::Action(match field {
+        "max" | "min" => share,
+        "tolerance" => {
+            format!("{share}, or use `tolerancePercent` for {percent}% worse than the stable Pods")
+        }
+        "tolerancePercent" => format!("write {percent}"),
+        _ => return None,
+    }))
 }
 
 /// Warns of a rollout's annotation that no RolloutCheck can match. An error would also stop a rollback.
@@ -91,24 +120,23 @@ impl RolloutCheckSpec {
         let spec = self.with_defaults();
         let mut fields = Fields { path: "spec".to_owned(), findings: &mut findings };
         match self.checks.len() {
-            0 => fields.error("checks", "is empty, but needs at least one entry"),
+            0 => fields.breaks("checks", "empty", "needs at least one entry"),
             1..=MOST_CHECKS => {}
             count => {
                 let message = format!("has {count} entries, at most {MOST_CHECKS} are allowed");
-                fields.error("checks", message);
+                fields.error("checks", &message, "remove some");
             }
         }
         let seconds = spec.duration_seconds;
         if seconds == 0 || !seconds.is_multiple_of(10) {
-            let message = format!("is {seconds}, but must be a multiple of ten, such as 600");
-            fields.error("durationSeconds", message);
+            fields.breaks("durationSeconds", seconds, "must be a multiple of ten, such as 600");
         }
         let range = self.range_seconds.unwrap_or(RANGE_SECONDS);
         if range == 0 {
-            fields.error("rangeSeconds", "is 0, but must be 1 or more");
+            fields.breaks("rangeSeconds", range, "must be 1 or more");
         } else if self.range_seconds.is_some() && self.checks.iter().all(|it| it.preset.is_none()) {
-            let message = "has no effect, because no check has a `preset`; remove it";
-            fields.add(Severity::Warning, "rangeSeconds", message.to_owned());
+            let message = "has no effect, because no check has a `preset`";
+            fields.warning("rangeSeconds", message, "remove it");
         }
         for (field, seconds) in [
             ("durationSeconds", seconds),
@@ -116,7 +144,7 @@ impl RolloutCheckSpec {
             ("rangeSeconds", range),
         ] {
             if i32::try_from(seconds).is_err() {
-                fields.error(field, format!("is {seconds}, but must be {} or less", i32::MAX));
+                fields.breaks(field, seconds, &format!("must be {} or less", i32::MAX));
             }
         }
         fields.labels(self.pod_label.as_deref(), self.namespace_label.as_deref(), &Spec::default());
@@ -128,11 +156,10 @@ impl RolloutCheckSpec {
             fields.labels(check.pod_label.as_deref(), check.namespace_label.as_deref(), &spec);
         }
         if findings.is_empty() && spec.checks.iter().all(Check::is_comparison) {
-            findings.push(Finding::warning(
-                "spec.checks",
-                "has only comparisons, which miss harm that also reaches the stable Pods, and are not \
-                 repeated once none is left; add a check with `max`, `min` or `url`",
-            ));
+            let problem = "has only comparisons, which miss harm that also reaches the stable Pods, \
+                           and are not repeated once none is left";
+            let action = "add a check with `max`, `min` or `url`";
+            findings.push(Finding::warning("spec.checks", problem).with_action(action));
         }
         findings.sort_by_key(|finding| finding.severity);
         findings

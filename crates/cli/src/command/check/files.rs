@@ -25,7 +25,7 @@ impl ValidCheck {
         let spec = Deserialize::deserialize(&object["spec"]);
         let manifest = RolloutCheck::new(name, spec.map_err(|error| invalid(error.to_string()))?);
         let spec = manifest.spec.to_engine();
-        let spec = spec.map_err(|error| invalid(format!("{}: {}", error.path, error.message)))?;
+        let spec = spec.map_err(|error| invalid(format!("{}: {}", error.path, error.text())))?;
         Ok(Self { manifest, spec })
     }
 }

@@ -155,7 +155,7 @@ fn lint(file: &str, text: &str, manifests: &Manifests<'_>, report: &mut LintRepo
                 severity: if severe { "error" } else { "warning" },
                 object: title(object),
                 path: finding.path.clone(),
-                ..remark(place(&finding.path), finding.message)
+                ..remark(place(&finding.path), finding.text())
             });
         }
     }

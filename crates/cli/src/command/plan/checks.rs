@@ -146,7 +146,7 @@ fn read(object: Value) -> Result<Spec, String> {
         |why: String| format!("is invalid, and a release waits until it is corrected: {why}");
     let check: RolloutCheck =
         serde_json::from_value(object).map_err(|it| invalid(it.to_string()))?;
-    check.spec.to_engine().map_err(|it| invalid(format!("{}: {}", it.path, it.message)))
+    check.spec.to_engine().map_err(|it| invalid(format!("{}: {}", it.path, it.text())))
 }
 
 #[cfg(test)]
