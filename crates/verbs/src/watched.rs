@@ -123,6 +123,11 @@ impl Watched {
         if status.state == State::Decided { reading.look } else { status.without_outages(&reading) }
     }
 
+    /// Since when the oldest ready Pod serves.
+    pub fn first_ready(&self) -> Option<Timestamp> {
+        self.pods().filter_map(|(.., since)| since).min()
+    }
+
     /// The name, revision and start of warm-up of each Pod that is not being deleted.
     fn pods(&self) -> impl Iterator<Item = (&str, &str, Option<Timestamp>)> {
         self.workload.pods.iter().filter(|pod| pod.deletion.is_none()).map(|pod| {

@@ -53,6 +53,7 @@ async fn a_plan_names_the_checks_that_cannot_run_as_usual() {
             "cpu cannot run, because the updated Pods get no requests; memory may be skipped",
         ),
         (&preview, 6, "the time before the release, because the stable Pods get no requests"),
+        (&preview, 6, "step 1 gets 0% of the traffic, so nothing that needs requests is judged"),
         (&matched, 6, "cpu cannot run, because the share of matched requests is unknown"),
     ] {
         files(strategy, CHECKS)

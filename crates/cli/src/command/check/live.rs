@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use engine::analysis::{Answer, Check, Query, Source, Spec, Step, Variables, judge};
+use engine::analysis::{Answer, Check, Query, Reason, Source, Spec, Step, Variables, judge};
 use futures::future::join_all;
 use jiff::Timestamp;
 use prometheus::{History, Question, Range, Sources, latest_look};
@@ -62,7 +62,17 @@ pub(super) async fn run(
     let asker = Asker { sources, spec, step: &step, variables, at };
     let mut notes = Vec::from_iter(note(&basis));
     let answers = asker.answers(&watched, &mut notes).await;
-    let look = watched.as_recorded(spec, judge(spec, &step, &answers, at));
+    let mut look = watched.as_recorded(spec, judge(spec, &step, &answers, at));
+    for (check, result) in spec.checks.iter().zip(&mut look.checks) {
+        if result.reason == Reason::NoData
+            && let Some(due) = asker.samples_due(check, &watched)
+        {
+            result.message = format!(
+                "{} has no data yet: the Pods are too new to have samples. Try again after {due:.0}.",
+                check.name
+            );
+        }
+    }
     if let Some(verdict) = watched.decided().filter(|it| *it != look.verdict()) {
         notes.push(format!(
             "The step's verdict stays {}, whatever this look says; `{} get` shows why.",
@@ -73,7 +83,8 @@ pub(super) async fn run(
     if let Some(directory) = &flags.save {
         notes.push(save::write(directory, &check, &asker, answers).await?);
     }
-    let warnings = join_all(spec.checks.iter().map(|check| spelling::warning(&asker, check))).await;
+    let sampled = spec.checks.iter().filter(|it| asker.samples_due(it, &watched).is_none());
+    let warnings = join_all(sampled.map(|check| spelling::warning(&asker, check))).await;
     let report = LiveReport {
         look: LookReport::from(&look),
         queries: spec.checks.iter().map(|it| (it.name.clone(), asker.expanded(it))).collect(),
@@ -140,6 +151,13 @@ fn note(basis: &Basis) -> Option<String> {
 }
 
 impl Asker<'_> {
+    /// When the Pods will have their first samples, if that is still ahead. Until then, no series is no typo.
+    fn samples_due(&self, check: &Check, watched: &Watched) -> Option<Timestamp> {
+        check.query().filter(|it| it.is_per_pod())?;
+        let wait = self.spec.settling(check).saturating_add(self.spec.interval());
+        watched.first_ready()?.checked_add(wait).ok().filter(|due| *due > self.at)
+    }
+
     async fn answers(&self, watched: &Watched, notes: &mut Vec<String>) -> Vec<Answer> {
         let Self { spec, step, at, .. } = *self;
         let recorded = watched.calls();

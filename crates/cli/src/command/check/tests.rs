@@ -228,6 +228,21 @@ async fn a_release_without_checks_is_judged_by_its_pods_revisions() {
     assert!(text.contains("The operator does not check this release"), "{text}");
 }
 
+#[tokio::test(start_paused = true)]
+async fn pods_that_are_too_new_for_samples_suggest_no_typo() {
+    // The Pods have been ready for 20 minutes.
+    for (range, is_new) in [("30m", true), ("2m", false)] {
+        let [bad, all] = ["bad", "all"].map(|it| format!("rate({it}{{$pods}}[{range}])"));
+        let checks = json!([{"name": "errors", "query": bad, "dividedBy": all, "max": 0.1}]);
+        let (code, text) = live(&cluster(&checks, &["bbb"; 3], Value::Null), |_| 1.0, &[]).await;
+        assert_eq!(
+            (code, text.contains("too new"), text.contains("spelt")),
+            (3, is_new, !is_new),
+            "{text}"
+        );
+    }
+}
+
 /// `status.check` of a step from `aaa` to `bbb`.
 fn status(state: &str, verdict: &str) -> Value {
     json!({"name": "web", "step": 50, "state": state, "verdict": verdict, "checks": [],

@@ -60,7 +60,7 @@ impl PlannedChecks {
         let step = |(shape, forecast): (&StepShape, Forecast)| CheckedStep {
             step: shape.number,
             seconds: forecast.time.as_secs(),
-            note: show::checks::exceptions(&format!("step {}{unit}", shape.number), &forecast),
+            note: note(shape, unit, &forecast),
             exceptions: forecast.exceptions.into_iter().map(exception).collect(),
         };
         Self { message, steps: shapes.iter().zip(forecasts).map(step).collect(), ..self }
@@ -76,6 +76,16 @@ impl PlannedChecks {
         let notes = self.steps.iter().filter_map(|it| it.note.as_ref());
         notes.map(|note| paint.text(Tone::Busy, "note") + ": " + note + "\n").collect()
     }
+}
+
+fn note(shape: &StepShape, unit: &str, forecast: &Forecast) -> Option<String> {
+    let step = format!("step {}{unit}", shape.number);
+    if shape.routing != Some(Routing::Weighted(0)) {
+        return show::checks::exceptions(&step, forecast);
+    }
+    let what = if forecast.time.is_zero() { "nothing" } else { "nothing that needs requests" };
+    let details = show::checks::exceptions("It", forecast)?;
+    Some(format!("{step} gets 0% of the traffic, so {what} is judged there. {details}"))
 }
 
 /// A Rollout's step as its checks will find it.
