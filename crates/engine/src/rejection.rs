@@ -11,6 +11,8 @@ pub const ABORTED: &str = "its release was aborted";
 pub struct Rejection {
     /// The revision, as the status of its release named it.
     pub revision: String,
+    /// The image that tells it from the stable revision; empty until it is recorded with the templates.
+    pub image: String,
     /// Why, in words.
     pub cause: String,
     /// When it was taken back.
@@ -24,15 +26,27 @@ impl Rejection {
     pub fn new(revision: &str, cause: &str, now: Timestamp) -> Self {
         // Statuses keep whole seconds.
         let since = Timestamp::from_second(now.as_second()).unwrap_or(now);
-        Self { revision: revision.to_owned(), cause: cause.to_owned(), since, held: false }
+        let (revision, cause) = (revision.to_owned(), cause.to_owned());
+        Self { revision, image: String::new(), cause, since, held: false }
+    }
+
+    /// `revision 6f9c (web:2)`.
+    pub fn title(&self) -> String {
+        match self.image.as_str() {
+            "" => format!("revision {}", self.revision),
+            image => format!("revision {} ({image})", self.revision),
+        }
     }
 
     /// The revision, the way on and the cause. The cause is last, because warnings are cut short.
+    ///
+    /// The manifest may be reverted already: a tool that sees no difference sends nothing.
     pub fn message(&self) -> String {
-        let Self { revision, cause, .. } = self;
         format!(
-            "revision {revision} was rejected and is held back: apply a fixed or the stable template, or \
-             release it again with `sluice retry`; the cause: {cause}"
+            "{} was rejected and is held back: apply a fix or a revert, or run `sluice retry` to go on with \
+             what the manifest has now; the cause: {}",
+            self.title(),
+            self.cause
         )
     }
 }

@@ -66,6 +66,21 @@ struct StoredRelease {
     initial_replicas: u32,
 }
 
+/// Between [`Past`] and [`StoredPast`], in either direction.
+macro_rules! convert_past {
+    ($from:ident, $to:ident) => {
+        $to {
+            pod_revision: $from.pod_revision,
+            stable_revision: $from.stable_revision,
+            started_at: $from.started_at,
+            ended_at: $from.ended_at,
+            duration_seconds: $from.duration_seconds,
+            baseline: $from.baseline.as_ref().map(Into::into),
+            rejected: $from.rejected.iter().map(Into::into).collect(),
+        }
+    };
+}
+
 /// The checkpoint of a rollout. A damaged one counts as none, and the operator writes it again.
 pub fn read(metadata: &ObjectMeta) -> Option<Checkpoint> {
     let text = metadata.annotations.as_ref()?.get(ANNOTATION)?;
@@ -89,15 +104,7 @@ pub fn read(metadata: &ObjectMeta) -> Option<Checkpoint> {
         retried_at: it.retried_at,
         failure: it.failure.as_deref().and_then(Reason::of),
     });
-    let last_checked = last_checked.map(|it| Past {
-        pod_revision: it.pod_revision,
-        stable_revision: it.stable_revision,
-        started_at: it.started_at,
-        ended_at: it.ended_at,
-        duration_seconds: it.duration_seconds,
-        baseline: it.baseline.as_ref().map(Into::into),
-        rejected: it.rejected.iter().map(Into::into).collect(),
-    });
+    let last_checked = last_checked.map(|it| convert_past!(it, Past));
     Some(Checkpoint { history: (&history).into(), release, check, last_checked, follows_rejection })
 }
 
@@ -117,15 +124,7 @@ pub fn text(checkpoint: &Checkpoint) -> String {
         retried_at: it.retried_at,
         failure: it.failure.map(|reason| reason.name().to_owned()),
     });
-    let last_checked = checkpoint.last_checked.clone().map(|it| StoredPast {
-        pod_revision: it.pod_revision,
-        stable_revision: it.stable_revision,
-        started_at: it.started_at,
-        ended_at: it.ended_at,
-        duration_seconds: it.duration_seconds,
-        baseline: it.baseline.as_ref().map(Into::into),
-        rejected: it.rejected.iter().map(Into::into).collect(),
-    });
+    let last_checked = checkpoint.last_checked.clone().map(|it| convert_past!(it, StoredPast));
     let (history, follows_rejection) = ((&checkpoint.history).into(), checkpoint.follows_rejection);
     json!(StoredCheckpoint { history, release, check, last_checked, follows_rejection }).to_string()
 }

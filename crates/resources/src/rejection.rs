@@ -41,6 +41,9 @@ pub fn holds_every_repeat(rollout: &ObjectMeta) -> bool {
 pub struct RejectedStatus {
     /// The rejected revision.
     pub revision: String,
+    /// Its first image that the stable revision lacks, or else that of its first container.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub image: String,
     /// Why it was rejected.
     pub cause: String,
     /// When it was rejected.
@@ -76,14 +79,14 @@ impl Record {
 
 impl From<&Rejection> for RejectedStatus {
     fn from(rejection: &Rejection) -> Self {
-        let Rejection { revision, cause, since, held } = rejection.clone();
-        Self { revision, cause, since, held }
+        let Rejection { revision, image, cause, since, held } = rejection.clone();
+        Self { revision, image, cause, since, held }
     }
 }
 
 impl From<&RejectedStatus> for Rejection {
     fn from(status: &RejectedStatus) -> Self {
-        let RejectedStatus { revision, cause, since, held } = status.clone();
-        Self { revision, cause, since, held }
+        let RejectedStatus { revision, image, cause, since, held } = status.clone();
+        Self { revision, image, cause, since, held }
     }
 }

@@ -44,8 +44,6 @@ pub(crate) fn has_ended(workload: &Value) -> bool {
 
 /// What `get` notes about a rejection that holds nothing yet.
 pub(crate) fn note(rollout: &Value) -> Option<String> {
-    let Rejection { revision, .. } = of(rollout).filter(|it| !it.held)?;
-    Some(format!(
-        "revision {revision} was rejected, and is held back if Argo CD or Flux applies it again"
-    ))
+    let revision = of(rollout).filter(|it| !it.held)?.title();
+    Some(format!("{revision} was rejected, and is held back if Argo CD or Flux applies it again"))
 }

@@ -9,11 +9,12 @@ pub(super) fn explain(reason: String, state: ReportState, rejected: Option<&Reje
     match rejected.filter(|_| matches!(state, ReportState::Done | ReportState::RolledBack)) {
         None => reason,
         Some(rejection) if rejection.held => rejection.message(),
-        Some(Rejection { revision, .. }) => {
+        Some(rejection) => {
+            let revision = rejection.title();
             // The reason is last, because a long one is cut short.
             let reason = if reason.is_empty() { reason } else { format!(" Details: {reason}") };
             format!(
-                "If Argo CD or Flux applies revision {revision} again, it is held back until `sluice retry`.{reason}"
+                "If Argo CD or Flux applies {revision} again, it is held back until `sluice retry`.{reason}"
             )
         }
     }

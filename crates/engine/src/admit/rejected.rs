@@ -12,7 +12,9 @@ pub enum Template {
         /// Whether a hold would keep it from all Pods, also from those that are yet to be created.
         can_be_held: bool,
     },
-    /// Neither.
+    /// The one that the workload has, with the annotation of `kubectl rollout restart`.
+    Restarted,
+    /// None of these.
     New,
 }
 
@@ -27,6 +29,10 @@ pub struct Update {
     pub retry: bool,
     /// Whether it brings a new `rollouts.kruise.io/rollout-id`.
     pub new_id: bool,
+    /// Whether an active Rollout holds the revision.
+    pub held: bool,
+    /// Whether it scales up from zero, while the workload has the rejected template.
+    pub leaves_zero: bool,
 }
 
 /// What becomes of the update and of the rejection.
@@ -42,16 +48,22 @@ pub enum Verdict {
     Revert,
     /// The rejection ends, and a template that the Pods do not run is released.
     Forget,
+    /// It would make a new revision of the rejected version, now or at the next sync.
+    RefuseRestart,
+    /// At zero the controller has forgotten the stable revision, so its template has to come back first.
+    RefuseScaling,
 }
 
 /// Judges the update.
-pub fn judge(Update { template, by_syncer, retry, new_id }: Update) -> Verdict {
+pub fn judge(Update { template, by_syncer, retry, new_id, held, leaves_zero }: Update) -> Verdict {
     match template {
         Template::Unchanged if retry || (new_id && !by_syncer) => Verdict::Forget,
+        Template::Unchanged if held && leaves_zero => Verdict::RefuseScaling,
         Template::Unchanged => Verdict::Remember,
         Template::Stable => Verdict::Revert,
         Template::Rejected { can_be_held: true } if by_syncer => Verdict::Store,
         Template::Rejected { .. } if by_syncer => Verdict::KeepStable,
-        Template::Rejected { .. } | Template::New => Verdict::Forget,
+        Template::Restarted if held => Verdict::RefuseRestart,
+        Template::Rejected { .. } | Template::Restarted | Template::New => Verdict::Forget,
     }
 }

@@ -126,11 +126,14 @@ async fn attempt(
     operator_down: bool,
 ) -> Result<VerbResult, VerbError> {
     let found = find(session, name).await?;
-    if !matches!(
-        verb,
-        RolloutVerb::Pause | RolloutVerb::Resume | RolloutVerb::Abort | RolloutVerb::Retry { .. }
-    ) {
-        rejection::refuse(&found, crate::rejected::held(&found.raw))?;
+    let held = crate::rejected::held(&found.raw);
+    match verb {
+        RolloutVerb::Pause
+        | RolloutVerb::Resume
+        | RolloutVerb::Abort
+        | RolloutVerb::Retry { .. } => {}
+        RolloutVerb::Restart => rejection::refuse_restart(&found, held)?,
+        _ => rejection::refuse(&found, held)?,
     }
     let (action, mut change) = match *verb {
         RolloutVerb::Approve { step } => {

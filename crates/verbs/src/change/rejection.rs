@@ -69,12 +69,30 @@ pub(super) fn refuse(found: &FoundRollout, held: Option<Rejection>) -> Result<()
     held.map_or(Ok(()), |it| found.refuse(RefusalReason::WrongState, &holding(found, &it)))
 }
 
+/// The same for a restart, which would make a new revision of the rejected version.
+pub(super) fn refuse_restart(
+    found: &FoundRollout,
+    held: Option<Rejection>,
+) -> Result<(), VerbError> {
+    let Some(held) = held else { return Ok(()) };
+    let message = format!(
+        "cannot restart its Pods, because that would release a rejected version. It {}\nRestart after \
+         that. A Pod that you delete meanwhile comes back at the stable revision.",
+        holding(found, &held)
+    );
+    found.refuse(RefusalReason::WrongState, &message)
+}
+
+/// What a rollback that rejects the template adds to its result.
+pub(super) const REJECTS: &str =
+    "If Argo CD or Flux then applies the undone version, it is held back until `sluice retry`";
+
 /// The hold with its cause and the ways on, as a sentence without its subject.
 pub(super) fn holding(found: &FoundRollout, held: &Rejection) -> String {
     format!(
-        "keeps the stable revision and holds back revision {}, which was rejected: {}\nRevert or fix it in \
-         Git. To release it again instead:\n  {}",
-        held.revision,
+        "keeps the stable revision and holds back {}, which was rejected: {}\nRevert or fix it in \
+         Git, and sync. To go on with what Git has now, even if that is this revision:\n  {}",
+        held.title(),
         one_line(&held.cause),
         found.command("retry")
     )

@@ -71,7 +71,7 @@ fn forget(
     rejection: &Rejection,
     seed: u64,
 ) -> Result<Edit, VerbError> {
-    let forgets = format!("forgets that revision {} was rejected", rejection.revision);
+    let forgets = format!("forgets that {} was rejected", rejection.title());
     let message = |has_template| match has_template {
         true => format!("{forgets}, and releases it again"),
         false => format!(
@@ -86,8 +86,8 @@ fn forget(
     let rollout: Rollout = decoded(&found.raw, "rollout")?;
     let Some((kind, workload)) = kind::of(&rollout.spec.workload_ref).zip(workload) else {
         let message = format!(
-            "cannot retry revision {}: its workload does not exist, or may not be read. For details:\n  {}",
-            rejection.revision,
+            "cannot retry {}: its workload does not exist, or may not be read. For details:\n  {}",
+            rejection.title(),
             found.command("get")
         );
         return found.refuse(RefusalReason::NoWorkload, &message);

@@ -3,6 +3,7 @@
 use cluster::Front;
 use engine::history::{NoUndo, ReleaseHistory};
 use engine::rejection::Rejection;
+use resources::statefulset_rollout::{PodVersion, pod_version};
 use serde::Serialize;
 
 use super::rollback::{
@@ -59,7 +60,8 @@ pub struct UndoResult {
 pub(super) struct UndoPlan<'a> {
     pub workload: &'a WorkloadFacts,
     pub to: &'a Revision,
-    from_version: String,
+    from: PodVersion,
+    rejects: bool,
     pub how: &'static str,
     pub writes: Vec<PatchRequest>,
     pub warning: Option<String>,
@@ -167,9 +169,8 @@ pub(super) fn by_percent<'a>(
     Ok(UndoPlan {
         workload,
         to,
-        from_version: asked
-            .map(|now| resources::statefulset_rollout::pod_version(now).version)
-            .unwrap_or_default(),
+        from: pod_version(asked.unwrap_or_default()),
+        rejects: rejects.is_some(),
         how: "at 100%",
         writes: vec![patch::restore(found, workload, to, false, rejects.as_ref())],
         warning: spec
@@ -193,14 +194,22 @@ pub(super) fn by_steps<'a>(
     refuse_held(found, workload, facts.held(), wanted)?;
     let current = workload.revision_of(workload.template());
     let to = target(found, workload, &facts.history(), current, wanted)?;
-    let from_version = resources::statefulset_rollout::pod_version(workload.template()).version;
+    let from = pod_version(workload.template());
     if facts.awaits_target() {
         // The status first: without it the template would begin a release through the steps.
         let mut writes = vec![patch::stable_revision(found, to.short_hash(workload.kind))];
         writes.extend(
             (current != Some(to)).then(|| patch::template(workload, &to.template, false, None)),
         );
-        return Ok(UndoPlan { workload, to, from_version, how: "at once", writes, warning: None });
+        return Ok(UndoPlan {
+            workload,
+            to,
+            from,
+            rejects: false,
+            how: "at once",
+            writes,
+            warning: None,
+        });
     }
     if current == Some(to) {
         return found.refuse(
@@ -245,7 +254,8 @@ pub(super) fn by_steps<'a>(
     Ok(UndoPlan {
         workload,
         to,
-        from_version,
+        from,
+        rejects: rejects.is_some(),
         how,
         writes: vec![patch::template(workload, &to.template, false, rejects.as_ref())],
         warning: warning.or_else(|| rejection::sync_advice(found, workload, rejects.is_some())),
@@ -264,19 +274,21 @@ async fn send(
         generation = written["metadata"]["generation"].as_i64().unwrap_or(0);
     }
     let verb = if options.dry_run { "would roll back" } else { "rolls back" };
-    let (title, from, to, how) = (found.title(), &back.from_version, describe(back.to), back.how);
+    let (title, from, to, how) = (found.title(), &back.from.image, back.to, back.how);
+    let hold = if back.rejects { format!(". {}", rejection::REJECTS) } else { String::new() };
     let (moving, all) = moves(back.workload, back.to);
     let silence = operator_silence(session, &found.namespace).await;
     Ok(UndoResult {
         message: format!(
-            "{title} {verb} from {from} to {to} {how}; {moving} of {all} Pods are replaced"
+            "{title} {verb} from {from} to {} (revision {}) {how}; {moving} of {all} Pods are replaced{hold}",
+            to.image, to.number
         ),
         kind: found.front.kind(),
         namespace: found.namespace.clone(),
         name: found.name.clone(),
         action: "undo",
         dry_run: options.dry_run,
-        from_version: back.from_version,
+        from_version: back.from.version,
         to_revision: back.to.number,
         to_version: back.to.version.clone(),
         to_image: back.to.image.clone(),

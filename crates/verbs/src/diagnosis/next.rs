@@ -2,7 +2,7 @@
 
 use cluster::{Front, Kind};
 use engine::analysis::{self, Verdict};
-use engine::explain::Remedy;
+use engine::explain::{Details, HeldBy, Remedy};
 use engine::history::ReleaseHistory;
 use engine::quantity::IntOrPercent;
 use engine::reason::Reason;
@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 
 use super::NextStep;
 use super::evidence::Evidence;
-use super::fleet::{down, offers};
+use super::fleet::down;
 use crate::change::rollback::describe;
 use crate::facts::kind;
 use crate::facts::revision::Revision;
@@ -157,7 +157,7 @@ impl<'a> NextSteps<'a> {
     pub(super) fn rejected(&mut self) {
         if crate::rejected::held(&self.found.raw).is_some() {
             self.advance(
-                "release the rejected revision again, if it is not to blame (else fix it in Git)",
+                "go on with what Git has, if it is reverted or the revision is not to blame (else fix it there)",
                 "retry",
             );
         }
@@ -196,19 +196,25 @@ impl<'a> NextSteps<'a> {
     }
 
     /// The commands that lift the annotations which hold the rollout. `object` is the rollout for kubectl.
-    ///
-    /// Most of these holds have the reason of any other wait for Pods. Only the remedy in `message` tells them
-    /// apart, by naming the annotation.
-    pub(super) fn lift(&mut self, object: &str, message: &str, workload: &WorkloadFacts) {
+    pub(super) fn lift(
+        &mut self,
+        object: &str,
+        reason: Option<Reason>,
+        details: &Details,
+        workload: &WorkloadFacts,
+    ) {
         let rollout = &self.found.raw;
         let invalid = UpdateRules::read(rollout).err().unwrap_or_default();
         // Without the annotation, one stranded Pod uses up the pace.
         let applies = |name: &&str| {
             rollout["metadata"]["annotations"][name].is_string()
-                || (*name == MAX_UNAVAILABLE
-                    && offers(message, Remedy::FixNodesOrRaiseLimit, workload))
+                || (*name == MAX_UNAVAILABLE && details.held_by == Some(HeldBy::Annotation))
         };
-        for name in ANNOTATIONS.into_iter().filter(applies).filter(|name| message.contains(name)) {
+        let holds = |name: &&str| match reason {
+            Some(Reason::InvalidAnnotation) => invalid.iter().any(|it| it.annotation == *name),
+            _ => details.annotations.iter().any(|it| it == name),
+        };
+        for name in ANNOTATIONS.into_iter().filter(applies).filter(holds) {
             let remove = ["annotate", object, &format!("{name}-")];
             match name {
                 _ if invalid.iter().any(|it| it.annotation == name) => {

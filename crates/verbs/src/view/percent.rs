@@ -181,7 +181,10 @@ impl PercentView {
             diagnosis: Diagnosis::default(),
             rules: RulesView::of(&facts.raw, workload),
             version_leak: format!("{:?}", facts.rollout.spec.version_leak.unwrap_or_default()),
-            leak_guard: guard(facts.rollout.spec.version_leak.unwrap_or_default().into()),
+            leak_guard: guard(
+                facts.rollout.spec.version_leak.unwrap_or_default().into(),
+                facts.held().is_some(),
+            ),
             statefulset: workload.map(|set| set.name.clone()),
             budgets: workload.map(budgets).unwrap_or_default(),
             revisions: workload

@@ -18,7 +18,7 @@ const TESTER: &str =
     "/apis/bedrock.operator.slack.com/v1/namespaces/default/statefulsetrollouts/tester";
 
 fn rejected(revision: &str, held: bool) -> Value {
-    json!({"revision": revision, "cause": "it crashed", "since": "2026-01-01T00:00:00Z", "held": held})
+    json!({"revision": revision, "image": "app:v2", "cause": "it crashed", "since": "2026-01-01T00:00:00Z", "held": held})
 }
 
 fn by_percent(held: bool) -> (FakeApi, &'static str) {
@@ -57,6 +57,7 @@ async fn abort_and_undo_record_the_rejection_with_the_template() {
         for patch in api.patches() {
             let record = Record::parse(patch[2]["value"][ANNOTATION].as_str().unwrap()).unwrap();
             assert!(["tester-bbb", "6f9c"].contains(&&*record.rejected.revision), "{record:?}");
+            assert!(record.rejected.image.ends_with(":v2"), "{record:?}");
         }
     }
 }
@@ -89,13 +90,14 @@ async fn no_other_verb_passes_over_the_hold() {
         ] {
             said.push(apply(&session, &name, verb).await.unwrap_err().to_string());
         }
+        assert!(said.last().unwrap().contains("cannot restart its Pods"), "{said:?}");
         for to_revision in [None, Some(2)] {
             let options = UndoOptions { to_revision, dry_run: false };
             said.push(undo(&session, &name, options).await.unwrap_err().to_string());
         }
         for text in said {
             assert!(
-                ["holds back revision", "it crashed", "sluice retry"]
+                ["holds back revision", "(app:v2)", "it crashed", "sluice retry"]
                     .iter()
                     .all(|it| text.contains(it)),
                 "{text}"
@@ -138,6 +140,7 @@ async fn every_view_shows_the_hold_and_offers_only_a_retry() {
             [2]
         );
         let view = seen.view(&session).await;
+        assert!(!format!("{view:?}").contains("comes back updated"), "{view:?}");
         let verbs = view
             .diagnosis()
             .next

@@ -18,8 +18,9 @@ async fn the_template_before_this_rollout_comes_back_at_all_pods() {
     assert_eq!(outcome, Ok(Exit::Done));
     assert_eq!(
         text,
-        "statefulsetrollout default/tester rolls back from v2 to revision 1 (v1, tester:v1) at 100%; \
-         3 of 4 Pods are replaced\n"
+        "statefulsetrollout default/tester rolls back from tester:v2 to tester:v1 (revision 1) at 100%; \
+         3 of 4 Pods are replaced. \
+         If Argo CD or Flux then applies the undone version, it is held back until `sluice retry`\n"
     );
     let patches = api.patches();
     assert_eq!(patches.len(), 1);

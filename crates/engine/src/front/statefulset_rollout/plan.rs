@@ -114,7 +114,10 @@ pub fn plan(world: &World, fresh: bool, now: Timestamp) -> Option<Plan> {
         now: room,
         hold,
         pace,
-        guard: guard(world.rollout.version_leak),
+        guard: guard(
+            world.rollout.version_leak,
+            world.repeat.judge(&world.rollout, &world.status).held().is_some(),
+        ),
     })
 }
 
@@ -181,9 +184,11 @@ fn pace(world: &World, workload: &Workload) -> (u32, String) {
     (pods, words)
 }
 
-/// Names the `versionLeak` policy and says what it does.
-pub fn guard(policy: VersionLeak) -> String {
+/// Names the `versionLeak` policy and says what it does. While a rejected template is `held`, the StatefulSet
+/// has the stable one.
+pub fn guard(policy: VersionLeak, held: bool) -> String {
     let effect = match policy {
+        _ if held => "at the stable revision, while the rejected one is held",
         VersionLeak::Prevent => "as it was, held by a partition",
         VersionLeak::Pause => "updated (OnDelete), and the rollout pauses",
         VersionLeak::Report => "updated (OnDelete), and counts as leaked",

@@ -48,16 +48,17 @@ pub(super) async fn recover(harness: Harness, kind: Kind, before: &Value) -> Sta
     }
     // Removing an annotation counts as a generation of a Deployment; holding it again would be two more.
     assert!(after["metadata"]["generation"].as_u64() <= generation.map(|it| it + 1), "{after}");
-    let mut annotations = after["metadata"]["annotations"].clone();
-    annotations
-        .as_object_mut()
-        .unwrap()
-        .remove("sluice.dev/rejected")
-        .expect("the abort is recorded");
-    let annotations = annotations.to_string();
+    let annotations = annotations_beside_rejection(&after);
     assert!(!annotations.contains("sluice.dev") && !annotations.contains("rollouts."), "{after}");
     assert_eq!(user.observe(Goal::Done).await.summary.warnings(), []);
     Stage { client: harness.client(), harness, operator }
+}
+
+/// The other annotations of an aborted workload, as text.
+pub(super) fn annotations_beside_rejection(workload: &Value) -> String {
+    let mut annotations = workload["metadata"]["annotations"].as_object().unwrap().clone();
+    annotations.remove("sluice.dev/rejected").expect("the abort is recorded");
+    json!(annotations).to_string()
 }
 
 #[test]

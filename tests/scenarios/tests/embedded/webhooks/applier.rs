@@ -13,6 +13,7 @@ use tokio::time::sleep;
 use verbs::change::RolloutVerb;
 use verbs::wait::Goal;
 
+use super::abort::annotations_beside_rejection;
 use super::stage::NAMESPACE;
 use super::user::User;
 
@@ -199,13 +200,7 @@ fn abort_skips_the_steps_once_and_leaves_rollback_in_batch() {
             it.upgrade(kind, "app:v2").await?;
             it.run(RolloutVerb::Abort).await;
             it.user.wait(Goal::Done).await;
-            let mut annotations = it.user.workload(kind).await["metadata"]["annotations"].clone();
-            annotations
-                .as_object_mut()
-                .unwrap()
-                .remove("sluice.dev/rejected")
-                .expect("the abort is recorded");
-            let annotations = annotations.to_string();
+            let annotations = annotations_beside_rejection(&it.user.workload(kind).await);
             assert!(!annotations.contains("sluice.dev"), "{annotations}");
             it.upgrade(kind, "app:v3").await?;
             it.user.undo().await.unwrap();

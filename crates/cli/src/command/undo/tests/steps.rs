@@ -23,7 +23,8 @@ async fn in_mid_release_the_stable_template_comes_back_in_the_workload_at_once()
     let text = undone(&api, &["web"]).await;
     assert_eq!(
         text,
-        "rollout default/web rolls back from v2 to revision 1 (v1, web:v1) at once; 3 of 5 Pods are replaced\n"
+        "rollout default/web rolls back from web:v2 to web:v1 (revision 1) at once; 3 of 5 Pods are replaced. \
+         If Argo CD or Flux then applies the undone version, it is held back until `sluice retry`\n"
     );
     assert_eq!(api.patched(), ["/apis/apps/v1/namespaces/default/deployments/web"]);
     let patch = &api.patches()[0];
@@ -43,7 +44,7 @@ async fn in_mid_release_the_stable_template_comes_back_in_the_workload_at_once()
 async fn afterwards_an_earlier_revision_goes_through_the_steps() {
     let api = FakeApi::in_steps_with(&healthy("True"), &deployment_done());
     let text = undone(&api, &["web"]).await;
-    assert!(text.contains("revision 1 (v1, web:v1) through the steps"), "{text}");
+    assert!(text.contains("web:v1 (revision 1) through the steps"), "{text}");
     let text = undone(&api, &["web", "--to-revision=2"]).await;
     assert!(text.contains("deployment default/web asks for revision 2 already"), "{text}");
     let text = undone(&api, &["web", "--to-revision=7"]).await;
@@ -131,7 +132,7 @@ async fn a_status_write_in_between_is_looked_past() {
     let path = "/apis/apps/v1/namespaces/default/deployments/web";
     let api = FakeApi::in_steps().with_each(path, &[seen, conflict, later]);
     let text = undone(&api, &["rollout/web"]).await;
-    assert!(text.contains("rolls back from v2"), "{text}");
+    assert!(text.contains("rolls back from web:v2"), "{text}");
     let versions: Vec<Value> =
         api.patches().iter().map(|patch| patch[0]["value"].clone()).collect();
     assert_eq!(versions, ["99", "100"]);
