@@ -87,6 +87,7 @@ fn every_field_of_the_resources_is_in_the_docs() {
     assert_eq!(undocumented_fields("BatchRelease", &["batchrelease", "rollout"], 30), none);
     assert_eq!(undocumented_fields("StatefulsetRollout", &["statefulsetrollout"], 50), none);
     assert_eq!(undocumented_fields("RolloutCheck", &["rolloutcheck"], 10), none);
+    assert_eq!(undocumented_fields("RolloutHistory", &["rollouthistory"], 10), none);
 }
 
 #[test]
