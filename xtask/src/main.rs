@@ -12,6 +12,8 @@ mod guard;
 mod ignored;
 mod interrupt;
 mod lint;
+#[cfg(test)]
+mod manual;
 mod node;
 mod package;
 mod processes;

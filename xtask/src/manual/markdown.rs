@@ -1,5 +1,6 @@
 //! Finds the links and anchors of a Markdown page.
 
+#[cfg(test)]
 use std::collections::BTreeSet;
 
 /// The lines outside fenced code blocks, numbered from 1.
@@ -16,7 +17,7 @@ fn prose(page: &str) -> impl Iterator<Item = (usize, &str)> {
 }
 
 /// The target of each link and image, with its line.
-pub(crate) fn links(page: &str) -> Vec<(usize, String)> {
+pub(super) fn links(page: &str) -> Vec<(usize, String)> {
     let mut links = Vec::new();
     for (number, line) in prose(page) {
         let text: String = line.split('`').step_by(2).collect();
@@ -31,8 +32,28 @@ pub(crate) fn links(page: &str) -> Vec<(usize, String)> {
     links
 }
 
+/// The path from the root that `link` in the file `from` names; `None` outside the repository.
+pub(super) fn resolve(from: &str, link: &str) -> Option<String> {
+    let target = link.split_once('#').map_or(link, |(target, _)| target);
+    if target.is_empty() {
+        return Some(from.to_owned());
+    }
+    let mut path: Vec<&str> =
+        if target.starts_with('/') { vec![] } else { from.split('/').collect() };
+    path.pop();
+    for part in target.split('/') {
+        match part {
+            "" | "." => {}
+            ".." => _ = path.pop()?,
+            name => path.push(name),
+        }
+    }
+    Some(path.join("/"))
+}
+
 /// The anchors that GitHub gives the headings.
-pub(crate) fn anchors(page: &str) -> BTreeSet<String> {
+#[cfg(test)]
+pub(super) fn anchors(page: &str) -> BTreeSet<String> {
     let mut anchors = BTreeSet::new();
     for (_, line) in prose(page).filter(|(_, line)| line.starts_with('#')) {
         let Some(heading) = line.trim_start_matches('#').strip_prefix(' ') else { continue };
@@ -44,6 +65,7 @@ pub(crate) fn anchors(page: &str) -> BTreeSet<String> {
     anchors
 }
 
+#[cfg(test)]
 fn slug(heading: &str) -> String {
     // Only a link's text counts.
     let text = heading.split("](").enumerate().map(|(index, part)| match part.split_once(')') {

@@ -1,7 +1,6 @@
 //! Checks the links within the repository. Links to other sites are not followed.
 
-mod markdown;
-
+use super::markdown::{self, resolve};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
@@ -18,8 +17,8 @@ impl Repository {
             for entry in fs::read_dir(root.join(&directory)).expect("a directory") {
                 let entry = entry.expect("an entry");
                 let path = format!("{directory}{}", entry.file_name().display());
-                // This test's own examples are broken on purpose.
-                if [".git", "target", "xtask/tests/links"].contains(&path.as_str()) {
+                // This module's own examples are broken on purpose.
+                if [".git", "target", "xtask/src/manual"].contains(&path.as_str()) {
                     continue;
                 }
                 if entry.file_type().expect("a file type").is_dir() {
@@ -90,25 +89,6 @@ impl Repository {
         }
         unseen.into_iter().collect()
     }
-}
-
-/// The path from the root that `link` in the file `from` names; `None` outside the repository.
-fn resolve(from: &str, link: &str) -> Option<String> {
-    let target = link.split_once('#').map_or(link, |(target, _)| target);
-    if target.is_empty() {
-        return Some(from.to_owned());
-    }
-    let mut path: Vec<&str> =
-        if target.starts_with('/') { vec![] } else { from.split('/').collect() };
-    path.pop();
-    for part in target.split('/') {
-        match part {
-            "" | "." => {}
-            ".." => _ = path.pop()?,
-            name => path.push(name),
-        }
-    }
-    Some(path.join("/"))
 }
 
 #[track_caller]

@@ -1,0 +1,4 @@
+//! The manual.
+
+mod link_tests;
+mod markdown;
