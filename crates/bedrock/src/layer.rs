@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::merge::{DIRECTIVE, Place};
+use crate::merge::{DIRECTIVE, MergePlace};
 use crate::pod::entries;
 
 /// A part of the file that goes into a `PodSpec`.
@@ -26,7 +26,7 @@ impl Layer<'_> {
     /// Follows a path of the merged `pod` as far as this layer has it. Returns the number of steps, and
     /// the path in the file.
     fn locate(&self, pod: &Value, path: &str) -> (usize, String) {
-        let (mut merged, mut own, mut place) = (pod, self.fields, Place::Pod);
+        let (mut merged, mut own, mut place) = (pod, self.fields, MergePlace::Pod);
         let (mut depth, mut found) = (0, self.path.clone());
         for step in path.split('.') {
             let (field, index) = match step.strip_suffix(']').and_then(|it| it.split_once('[')) {
@@ -35,10 +35,11 @@ impl Layer<'_> {
             };
             let Some(value) = own.get(field) else { break };
             let list = place.list(field);
-            let is_snake = !self.is_patch && matches!(place, Place::Pod | Place::Container);
+            let is_snake =
+                !self.is_patch && matches!(place, MergePlace::Pod | MergePlace::Container);
             found =
                 format!("{found}.{}", if is_snake { snake_case(field) } else { field.to_owned() });
-            (merged, own, place, depth) = (&merged[field], value, Place::Other, depth + 1);
+            (merged, own, place, depth) = (&merged[field], value, MergePlace::Other, depth + 1);
             let Some(index) = index else { continue };
             merged = &merged[index];
             let entry = entries(own).find(|(at, it)| match list {
@@ -47,7 +48,8 @@ impl Layer<'_> {
             });
             let Some((index, entry)) = entry else { break };
             found = format!("{found}[{index}]");
-            (own, place, depth) = (entry, list.map_or(Place::Other, |it| it.entries), depth + 1);
+            (own, place, depth) =
+                (entry, list.map_or(MergePlace::Other, |it| it.entries), depth + 1);
         }
         (depth, found)
     }

@@ -9,7 +9,8 @@ use std::collections::BTreeMap;
 
 use serde_json::{Map, Value};
 
-use super::{Mistakes, suggest};
+use super::mistakes::Mistakes;
+use super::suggest::suggest;
 
 pub(crate) const DIRECTIVE: &str = "$patch";
 pub(crate) const RETAIN_KEYS: &str = "$retainKeys";
@@ -18,7 +19,7 @@ pub(crate) const CONTAINER_LISTS: [&str; 2] = ["containers", "initContainers"];
 
 /// What a map is, as far as that decides how its lists merge.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Place {
+pub(crate) enum MergePlace {
     Pod,
     Container,
     /// A volume or resource claim: a name, and one of several sources.
@@ -31,12 +32,12 @@ pub(crate) enum Place {
 pub(crate) struct KeyedList {
     /// The field that identifies an entry.
     pub(crate) key: &'static str,
-    pub(crate) entries: Place,
+    pub(crate) entries: MergePlace,
     /// No other entry passes the first, unless the patch names both.
     keeps_first: bool,
 }
 
-impl Place {
+impl MergePlace {
     pub(crate) fn list(self, field: &str) -> Option<KeyedList> {
         let (key, entries) = match (self, field) {
             (Self::Pod, "containers" | "initContainers") => ("name", Self::Container),
@@ -56,10 +57,16 @@ impl Place {
 
 /// Merges `patch`, which is at `path` in the file, into `pod`.
 pub(crate) fn merge(pod: &mut Value, patch: &Value, path: &str, out: &mut Mistakes) {
-    merge_value(Place::Pod, pod, patch, path, out);
+    merge_value(MergePlace::Pod, pod, patch, path, out);
 }
 
-fn merge_value(place: Place, value: &mut Value, patch: &Value, path: &str, out: &mut Mistakes) {
+fn merge_value(
+    place: MergePlace,
+    value: &mut Value,
+    patch: &Value,
+    path: &str,
+    out: &mut Mistakes,
+) {
     match patch {
         Value::Object(patch) => {
             let mut map = match value.take() {
@@ -72,7 +79,7 @@ fn merge_value(place: Place, value: &mut Value, patch: &Value, path: &str, out: 
         Value::Array(entries) => {
             let fresh = entries.iter().map(|entry| {
                 let mut fresh = Value::Null;
-                merge_value(Place::Other, &mut fresh, entry, path, out);
+                merge_value(MergePlace::Other, &mut fresh, entry, path, out);
                 fresh
             });
             *value = fresh.collect();
@@ -82,7 +89,7 @@ fn merge_value(place: Place, value: &mut Value, patch: &Value, path: &str, out: 
 }
 
 fn merge_map(
-    place: Place,
+    place: MergePlace,
     map: &mut Map<String, Value>,
     patch: &Map<String, Value>,
     path: &str,
@@ -90,7 +97,7 @@ fn merge_map(
 ) {
     if let Some(Value::Array(retained)) = patch.get(RETAIN_KEYS) {
         map.retain(|key, _| retained.iter().any(|it| it == key));
-    } else if place == Place::OneSource
+    } else if place == MergePlace::OneSource
         && patch.iter().any(|(key, value)| key != "name" && !value.is_null())
     {
         map.retain(|key, _| patch.contains_key(key));
@@ -110,7 +117,7 @@ fn merge_map(
                 let old = if let Value::Array(old) = value.take() { old } else { Vec::new() };
                 *value = list.merge(old, changes, &path, out).into();
             }
-            _ => merge_value(Place::Other, value, change, &path, out),
+            _ => merge_value(MergePlace::Other, value, change, &path, out),
         }
     }
 }
@@ -153,7 +160,7 @@ impl KeyedList {
                 }
                 (Some(_), _) => matches.iter().for_each(|&index| old[index] = None),
                 (None, []) => {
-                    if self.entries == Place::Container && change["image"].is_null() {
+                    if self.entries == MergePlace::Container && change["image"].is_null() {
                         imageless(&name, &known, &path, out);
                     }
                     let mut entry = Value::Null;

@@ -3,8 +3,9 @@
 use serde_json::{Value, json};
 
 use super::merge::{CONTAINER_LISTS, merge};
+use super::mistakes::Mistakes;
 use super::render::without_nulls;
-use super::{Mistakes, ServiceSpec, StageSpec};
+use super::{ServiceSpec, StageSpec};
 
 /// A cluster's `PodSpec`. Images are as the file names them.
 #[derive(Debug, Clone, PartialEq)]

@@ -11,7 +11,8 @@ use serde_json::{Value, json};
 
 use super::merge::CONTAINER_LISTS;
 use super::spec::StageStrategy;
-use super::{Bedrock, ServiceKind, ServiceSpec, StageSpec, clean_origins, names, suggest};
+use super::suggest::{names, suggest};
+use super::{Bedrock, ServiceKind, ServiceSpec, StageSpec, clean_origins};
 
 pub const VERSION_LABEL: &str = "app.kubernetes.io/version";
 /// Names the service that launched an object. Its name doesn't say where the stage begins.

@@ -1,23 +1,26 @@
 //! The JSON Schema of `bedrock.yaml`.
 
-use std::borrow::Cow;
 use std::sync::LazyLock;
 
 use k8s_openapi::api::core::v1::PodSpec;
 use schemars::generate::SchemaSettings;
 use schemars::transform::RecursiveTransform;
-use schemars::{JsonSchema, Schema, SchemaGenerator};
+use schemars::{JsonSchema, Schema};
 use serde_json::{Value, json};
 
-use super::merge::{DIRECTIVE, Place, RETAIN_KEYS};
-use super::{Bedrock, SAMPLE};
+use super::merge::{DIRECTIVE, MergePlace, RETAIN_KEYS};
+use super::spec::Bedrock;
+use super::spec::patch::POD_SPEC_PATCH;
+
+/// The published example.
+pub const SAMPLE: &str = include_str!("../../../examples/bedrock.yaml");
 
 /// The JSON Schema for editors, with the published example.
 pub fn schema() -> &'static Value {
     static SCHEMA: LazyLock<Value> = LazyLock::new(|| {
         let mut schema = strict_schema::<Bedrock>();
         let mut patch = pod_schema().clone();
-        loosen(&mut patch, Place::Pod);
+        loosen(&mut patch, MergePlace::Pod);
         schema["definitions"] = json!({POD_SPEC_PATCH: patch});
         schema["examples"] = json!(resources::parse(SAMPLE).expect("the sample is YAML"));
         schema
@@ -52,24 +55,8 @@ fn strict_schema<T: JsonSchema>() -> Value {
         .to_value()
 }
 
-const POD_SPEC_PATCH: &str = "PodSpecPatch";
-
-/// Stands for a `pod_spec` in the schema, which has its large definition only once.
-pub(crate) struct PodSpecPatch;
-
-impl JsonSchema for PodSpecPatch {
-    fn schema_name() -> Cow<'static, str> {
-        POD_SPEC_PATCH.into()
-    }
-
-    fn json_schema(_: &mut SchemaGenerator) -> Schema {
-        let reference = format!("#/definitions/{POD_SPEC_PATCH}");
-        schemars::json_schema!({"type": "object", "allOf": [{"$ref": reference}]})
-    }
-}
-
 /// Turns the schema of a map into that of its patch: any field may be absent, or null to delete it.
-fn loosen(schema: &mut Value, place: Place) {
+fn loosen(schema: &mut Value, place: MergePlace) {
     let Some(keywords) = schema.as_object_mut() else { return };
     keywords.remove("required");
     if let Some(values) = keywords.get_mut("additionalProperties").filter(|it| it.is_object()) {
@@ -90,9 +77,9 @@ fn loosen(schema: &mut Value, place: Place) {
             entry["if"] = json!({"const": {DIRECTIVE: "replace"}});
             entry["else"] = json!({"required": [list.key]});
         } else if field["type"] == "object" {
-            loosen(field, Place::Other);
+            loosen(field, MergePlace::Other);
         } else if field["items"]["type"] == "object" {
-            loosen(&mut field["items"], Place::Other);
+            loosen(&mut field["items"], MergePlace::Other);
             // A list without a key is replaced anyway.
             if let Some(fields) = field["items"]["properties"].as_object_mut() {
                 fields.remove(DIRECTIVE);
@@ -105,7 +92,7 @@ fn loosen(schema: &mut Value, place: Place) {
         "enum": ["replace"],
         "type": "string",
     });
-    if place == Place::OneSource {
+    if place == MergePlace::OneSource {
         fields[RETAIN_KEYS] = json!({"type": "array", "items": {"type": "string"}});
     }
 }

@@ -2,8 +2,10 @@
 
 use serde_json::{Map, Value};
 
+use super::mistakes::Mistakes;
 use super::schema::{resolved, strings};
-use super::{Mistakes, limits, misplaced, names, nearest, suggest};
+use super::suggest::{names, nearest, suggest};
+use super::{limits, misplaced};
 
 /// Reports where `value` departs from `schema`.
 pub(crate) fn check(value: &Value, schema: &Value, path: &str, out: &mut Mistakes) {

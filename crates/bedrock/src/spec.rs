@@ -2,6 +2,9 @@
 //!
 //! Values that Kubernetes defines are checked against its schemas, and passed on as written.
 
+pub(crate) mod check;
+pub(crate) mod patch;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use engine::quantity::IntOrPercent;
@@ -13,8 +16,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::schema::PodSpecPatch;
-use super::{OnFailure, Promotion, StageCheck};
+use self::check::{OnFailure, Promotion, StageCheck};
+use self::patch::PodSpecPatch;
 
 /// The images and services of one repository.
 #[derive(Debug, Clone, Deserialize, JsonSchema)]

@@ -38,6 +38,10 @@ pub(crate) fn suggest(name: &str, known: &[&str]) -> String {
     }
 }
 
+pub(crate) fn names<'a>(names: impl IntoIterator<Item = &'a String>) -> Vec<&'a str> {
+    names.into_iter().map(String::as_str).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

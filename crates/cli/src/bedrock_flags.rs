@@ -10,7 +10,7 @@ use release::model::{GitSource, Moment, VersionRequest};
 use crate::bedrock_file::{self, only, usage};
 use crate::command::lint::bedrock::is_bedrock;
 use crate::exit::Failure;
-use crate::out::print_error;
+use crate::stderr::print_error;
 
 const PLACEHOLDER: &str = "PLACEHOLDER";
 const DEFAULT_NAMESPACE: &str = "default";

@@ -43,7 +43,7 @@ impl ConnectionArgs {
         let namespace = self.namespace.as_deref().unwrap_or(client.default_namespace()).to_owned();
         let mut session = Session::new(client, &namespace, &address, Clock::system());
         session.commands = Commands {
-            program: Some(crate::invocation::program()),
+            program: Some(crate::program::program()),
             kubeconfig: self.kubeconfig.as_ref().map(|path| path.display().to_string()),
             context,
         };

@@ -98,7 +98,7 @@ pub(crate) fn conclude(outcome: &CommandResult) -> ExitCode {
         Err(failure) => {
             let exit = failure.exit();
             if exit != Exit::Done {
-                crate::out::print_error(&format!("error: {failure}"));
+                crate::stderr::print_error(&format!("error: {failure}"));
             }
             exit
         }

@@ -1,5 +1,13 @@
 //! The `sluice` binary. [`command`] parses the arguments and calls the `verbs` crate, [`show`] renders
 //! the result, [`out`] prints it, and [`exit`] chooses the exit code.
+//!
+//! - [`invocation`] tells whether it runs as `sluice`, as kubectl's plug-in or as that plug-in's completion.
+//! - [`input`] reads the files of `-f`. The crate `manifests` says what they mean.
+//! - [`connection`] and [`release_server`] turn flags into clients, and [`advice`] adds the next step to an error.
+//! - [`embedded`] serves the simulated cluster, for `sluice cluster` and the [`demo`].
+//!
+//! `sluice plan` and the release server's estimate are arithmetic. The tests in `command::rehearse` hold both
+//! against rehearsals.
 
 mod advice;
 mod bedrock_file;
@@ -11,13 +19,15 @@ mod embedded;
 mod exit;
 #[cfg(test)]
 mod generated;
+mod input;
 mod invocation;
-mod manifests;
 mod out;
+mod program;
 mod release_server;
 mod screen;
 mod settings_file;
 mod show;
+mod stderr;
 #[cfg(test)]
 mod testing;
 mod webhook;

@@ -136,11 +136,6 @@ impl Out {
     }
 }
 
-/// Prints lines on standard error, without escapes that a server's message may have. Ignores a closed pipe.
-pub(crate) fn print_error(text: &str) {
-    let _ = write!(io::stderr(), "{}", crate::show::lines(text.split('\n')));
-}
-
 /// Columns and lines of the terminal; 80 × 24 where it does not say.
 pub(crate) fn size() -> (usize, usize) {
     terminal_size::terminal_size()

@@ -11,7 +11,7 @@ use server::client::{ClientError, ReleaseClient};
 use server::http::printable;
 
 use crate::exit::Failure;
-use crate::out::print_error;
+use crate::stderr::print_error;
 
 const DEFAULT_URL: &str = "http://127.0.0.1:8088";
 
@@ -86,7 +86,7 @@ impl ReleaseServer {
     }
 
     pub(crate) fn command_of(&self, name: &str, arguments: &str) -> String {
-        let mut command = format!("{} {name} {arguments}", crate::invocation::program());
+        let mut command = format!("{} {name} {arguments}", crate::program::program());
         if self.server != std::env::var("SLUICE_SERVER").as_deref().unwrap_or(DEFAULT_URL) {
             command += &format!(" --server {}", self.server);
         }

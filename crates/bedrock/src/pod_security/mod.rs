@@ -13,7 +13,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{Bedrock, BedrockError, Mistakes, PodSpecs, RenderError, ServiceSpec, StageSpec};
+use super::mistakes::Mistakes;
+use super::{Bedrock, BedrockError, PodSpecs, RenderError, ServiceSpec, StageSpec};
 use field::Field;
 pub use standards::violations;
 

@@ -5,9 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 use super::{DNS_LABEL_REMEDY, is_dns_label};
+use crate::mistakes::Mistakes;
 use crate::pod::{containers, entries};
 use crate::schema::pod_schema;
-use crate::{Mistakes, limits, shape, suggest};
+use crate::suggest::suggest;
+use crate::{limits, shape};
 
 const PROBES: [&str; 3] = ["livenessProbe", "readinessProbe", "startupProbe"];
 const PROBE_ACTIONS: [&str; 4] = ["exec", "grpc", "httpGet", "tcpSocket"];

@@ -8,8 +8,9 @@ use super::faults::Faults;
 use super::known_image;
 use crate::layer::{Layer, trace};
 use crate::merge::merge;
+use crate::mistakes::Mistakes;
 use crate::pod::containers;
-use crate::{Bedrock, Mistakes, ServiceSpec, limits};
+use crate::{Bedrock, ServiceSpec, limits};
 
 /// The `PodSpec` of one or more clusters.
 #[derive(Clone)]

@@ -12,11 +12,10 @@ use resources::statefulset_rollout::VersionLeakPolicy;
 use resources::update_rules::UpdateRules;
 
 use self::layers::Pods;
+use super::mistakes::Mistakes;
 use super::spec::{DisruptionPolicy, StageStrategy};
-use super::{
-    Bedrock, Mistakes, ServiceKind, ServiceSpec, StageSpec, limits, names, nearest, suggest,
-    workload_name,
-};
+use super::suggest::{names, nearest, suggest};
+use super::{Bedrock, ServiceKind, ServiceSpec, StageSpec, limits, workload_name};
 
 /// With a revision's hash appended, a workload's name must still fit a label value.
 const LONGEST_WORKLOAD_NAME: usize = 52;

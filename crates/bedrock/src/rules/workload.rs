@@ -4,7 +4,8 @@ use engine::quantity::IntOrPercent;
 use resources::update_rules::{UPDATE_BY, UpdateRules};
 
 use super::{dns_label, stateful_only};
-use crate::{Mistakes, ServiceKind, ServiceSpec, VERSION_LABEL};
+use crate::mistakes::Mistakes;
+use crate::{ServiceKind, ServiceSpec, VERSION_LABEL};
 
 const DEFAULT_DEADLINE_SECONDS: u32 = 600;
 

@@ -7,6 +7,7 @@ use fastrand::Rng;
 
 use super::*;
 use crate::merge::merge;
+use crate::mistakes::Mistakes;
 
 const NAMES: [&str; 5] = ["a", "b", "c", "d", "e"];
 

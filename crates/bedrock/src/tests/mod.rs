@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use resources::statefulset_rollout::{Capabilities, GIT_ORIGIN, denies, validate};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::*;
 

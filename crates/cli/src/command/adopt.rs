@@ -7,7 +7,8 @@ use verbs::name::{NamedKind, RolloutName};
 
 use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit};
-use crate::out::{Out, PlainFormat, print_error};
+use crate::out::{Out, PlainFormat};
+use crate::stderr::print_error;
 
 /// Create a StatefulsetRollout for an existing StatefulSet, without a restart
 #[derive(clap::Args, Debug)]

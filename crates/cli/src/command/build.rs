@@ -73,7 +73,7 @@ impl BuildFlags {
     /// The new version, or `None` without a file.
     pub(super) fn describe(&self, name: &VersionName) -> Result<Option<VersionRequest>, Failure> {
         let Some(file) = &self.file else { return Ok(None) };
-        let text = crate::manifests::read(file)?;
+        let text = crate::input::read(file)?;
         let parsed = bedrock_file::parse(&file.display().to_string(), &text)?;
         let service = match name.service() {
             Some(service) => service.to_owned(),

@@ -18,7 +18,8 @@ use verbs::{Session, VerbError, resource};
 
 use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit, Failure};
-use crate::out::{Out, PlainFormat, print_error};
+use crate::out::{Out, PlainFormat};
+use crate::stderr::print_error;
 
 /// The name of a cluster that is reached without a kubeconfig.
 const IN_CLUSTER: &str = "in-cluster";

@@ -8,7 +8,8 @@ use serde_json::json;
 use server::{BackupContents, BackupError, SqliteFile};
 
 use crate::exit::{CommandResult, Exit, Failure};
-use crate::out::{Out, PlainFormat, print_error};
+use crate::out::{Out, PlainFormat};
+use crate::stderr::print_error;
 
 /// Back up or restore the release server's SQLite database
 #[derive(clap::Args, Debug)]

@@ -8,9 +8,10 @@ use super::build::{BuildFlags, VersionName};
 use super::releases::goal::Goal;
 use super::releases::wait::WaitFlags;
 use crate::exit::{CommandResult, Exit, Failure};
-use crate::out::{Out, PlainFormat, print_error};
+use crate::out::{Out, PlainFormat};
 use crate::release_server::ReleaseServer;
 use crate::show::{freezes, releases as show};
+use crate::stderr::print_error;
 
 const EXAMPLES: &str = "\
 Examples:

@@ -20,10 +20,11 @@ use verbs::{Session, VerbError};
 use crate::advice::with_advice;
 use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit, Failure};
-use crate::out::{Format, Out, PlainFormat, print_error};
+use crate::out::{Format, Out, PlainFormat};
 use crate::show::line::line;
 use crate::show::paint::Paint;
 use crate::show::row::RolloutRow;
+use crate::stderr::print_error;
 
 /// Wait for a rollout
 ///

@@ -4,13 +4,13 @@ mod complete;
 mod words;
 
 use std::ffi::OsString;
-use std::path::Path;
 
 use clap::{CommandFactory, FromArgMatches};
 
 use crate::command::CommandLine;
 use crate::exit::CommandResult;
 use crate::out::Out;
+use crate::program::{is_named, program};
 
 /// What the process was started for.
 pub(crate) enum Invocation {
@@ -38,14 +38,4 @@ impl Invocation {
             Self::Complete(words) => complete::run(words, out).await,
         }
     }
-}
-
-/// What the user typed to start the program, for help texts and printed commands.
-pub(crate) fn program() -> &'static str {
-    if is_named("kubectl-sluice") { "kubectl sluice" } else { "sluice" }
-}
-
-fn is_named(name: &str) -> bool {
-    let path = std::env::args_os().next().unwrap_or_default();
-    Path::new(&path).file_stem().is_some_and(|stem| stem == name)
 }

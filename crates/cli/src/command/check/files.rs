@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::as_usage;
 use crate::exit::Failure;
-use crate::manifests;
+use crate::input;
 
 /// A valid RolloutCheck.
 pub(super) struct ValidCheck {
@@ -32,7 +32,7 @@ impl ValidCheck {
 
 /// The only RolloutCheck of a file.
 pub(super) fn rollout_check(path: &Path) -> Result<ValidCheck, Failure> {
-    let file = [(manifests::name(path), manifests::read(path).map_err(as_usage)?)];
+    let file = [(input::name(path), input::read(path).map_err(as_usage)?)];
     crate::command::lint::require_valid(&file).map_err(as_usage)?;
     let [(name, text)] = file;
     let mut objects = resources::parse(&text).unwrap_or_default();

@@ -77,7 +77,7 @@ pub(super) async fn run(
         notes.push(format!(
             "The step's verdict stays {}, whatever this look says; `{} get` shows why.",
             verdict.name(),
-            crate::invocation::program()
+            crate::program::program()
         ));
     }
     if let Some(directory) = &flags.save {

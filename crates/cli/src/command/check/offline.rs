@@ -7,7 +7,7 @@ use engine::analysis::{Answer, Check, Look, Parts, Query, Series, Spec, replay};
 use super::pods::PodsFile;
 use super::{CheckArgs, as_usage};
 use crate::exit::Failure;
-use crate::manifests;
+use crate::input;
 
 /// Parses a value of `--answer`.
 pub(super) fn answer(text: &str) -> Result<(String, PathBuf), String> {
@@ -25,7 +25,7 @@ pub(super) fn run(spec: &Spec, pods: &Path, flags: &CheckArgs) -> Result<Look, F
         Failure::Usage(format!(
             "{}: there is no look from startedAt to endAt; the first is at {}, so move endAt there \
              or later",
-            manifests::name(pods),
+            input::name(pods),
             spec.look_at_or_after(step.started_at),
         ))
     })
@@ -89,9 +89,9 @@ impl Files<'_> {
         if paths.next().is_some() {
             return Err(Failure::Usage(format!("{} names {name} twice; keep one", self.flag)));
         }
-        let body = manifests::read(path).map_err(as_usage)?;
+        let body = input::read(path).map_err(as_usage)?;
         let answer = prometheus::parse(body.as_bytes()).map(Some);
-        answer.map_err(|error| Failure::Usage(format!("{}: {error}", manifests::name(path))))
+        answer.map_err(|error| Failure::Usage(format!("{}: {error}", input::name(path))))
     }
 
     fn series(&self, name: &str) -> Result<Option<Vec<Series>>, Failure> {

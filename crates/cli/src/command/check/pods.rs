@@ -12,7 +12,7 @@ use serde_json::Value;
 
 use super::as_usage;
 use crate::exit::Failure;
-use crate::manifests;
+use crate::input;
 
 /// The file of `--pods`. Unknown keys are refused, because a misspelt `readySince` would read as "not ready".
 #[derive(Debug, Serialize, Deserialize)]
@@ -91,8 +91,8 @@ fn seconds<'de, D: Deserializer<'de>>(from: D) -> Result<u32, D::Error> {
 
 impl PodsFile {
     pub(super) fn read(path: &Path) -> Result<Self, Failure> {
-        let invalid = |why: String| Failure::Usage(format!("{}: {why}", manifests::name(path)));
-        let text = manifests::read(path).map_err(as_usage)?;
+        let invalid = |why: String| Failure::Usage(format!("{}: {why}", input::name(path)));
+        let text = input::read(path).map_err(as_usage)?;
         let file: Self = serde_json::from_str(&text).map_err(|error| invalid(error.to_string()))?;
         file.validate().map_err(invalid)?;
         Ok(file)

@@ -49,7 +49,7 @@ pub(super) async fn write(
         Failure::Usage(format!("--save: cannot write {}: {error}", path.display()))
     };
     fs::create_dir_all(directory.join("answers")).map_err(|error| refused(directory, error))?;
-    let mut command = format!("{} check", crate::invocation::program());
+    let mut command = format!("{} check", crate::program::program());
     for (flag, name, text) in files {
         let path = directory.join(name);
         fs::write(&path, text).map_err(|error| refused(&path, error))?;

@@ -47,7 +47,7 @@ pub(crate) struct LintArgs {
 
 /// Runs the command.
 pub(crate) fn run(flags: &LintArgs, out: &mut Out) -> CommandResult {
-    let files = crate::manifests::read_all(&flags.filename, flags.recursive)?;
+    let files = crate::input::read_all(&flags.filename, flags.recursive)?;
     let report = lint_all(&files);
     let errors = report.remarks.iter().any(|remark| remark.severity == "error");
     if report.rollouts + report.checks == 0 && report.services.is_none() && !errors {

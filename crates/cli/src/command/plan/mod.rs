@@ -25,7 +25,8 @@ use super::lint::{budgets, cross, require_valid};
 use crate::bedrock_flags::BedrockFlags;
 use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit, Failure};
-use crate::out::{Out, PlainFormat, print_error};
+use crate::out::{Out, PlainFormat};
+use crate::stderr::print_error;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -111,7 +112,7 @@ async fn of_name(flags: &PlanArgs, name: &RolloutName, out: &mut Out) -> Command
 
 /// Plans each rollout of the files. The exit code is that of the first one that fails or is blocked.
 async fn of_files(flags: &PlanArgs, out: &mut Out) -> CommandResult {
-    let files = crate::manifests::read_all(&flags.filename, flags.recursive)?;
+    let files = crate::input::read_all(&flags.filename, flags.recursive)?;
     let mut objects: Vec<Value> =
         files.iter().flat_map(|(_, text)| resources::parse(text)).flatten().collect();
     if let Some(namespace) = &flags.connection.namespace {

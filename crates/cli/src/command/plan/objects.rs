@@ -5,8 +5,9 @@ use serde_json::{Value, json};
 use super::PlanArgs;
 use crate::bedrock_flags::Cluster;
 use crate::exit::{CommandResult, Exit, Failure};
-use crate::out::{Out, PlainFormat, print_error};
+use crate::out::{Out, PlainFormat};
 use crate::show;
+use crate::stderr::print_error;
 
 /// Prints the objects of the file `name`.
 pub(super) fn run(flags: &PlanArgs, name: &str, text: &str, out: &mut Out) -> CommandResult {

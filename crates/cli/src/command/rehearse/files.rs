@@ -38,7 +38,7 @@ impl Input {
         cluster: Cluster<'_>,
         namespace: &str,
     ) -> Result<Self, Failure> {
-        let files = crate::manifests::read_all(&flags.filename, flags.recursive)?;
+        let files = crate::input::read_all(&flags.filename, flags.recursive)?;
         let mut input = Self::default();
         for (name, text) in files.iter().filter(|(name, text)| !is_bedrock(name, text)) {
             input.manifests.extend(manifests(name, text, namespace));

@@ -5,8 +5,9 @@ use release::model::{Listing, ReleaseView};
 use server::client::{ReleaseClient, StreamItem};
 
 use crate::exit::{CommandResult, Exit, Failure};
-use crate::out::{Out, PlainFormat, print_error};
+use crate::out::{Out, PlainFormat};
 use crate::show::releases as show;
+use crate::stderr::print_error;
 
 #[derive(clap::Args, Debug, Default, PartialEq)]
 pub(super) struct ListFlags {

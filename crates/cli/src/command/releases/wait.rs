@@ -11,9 +11,10 @@ use tokio::time::{Instant, timeout, timeout_at};
 use super::goal::{Goal, Verdict};
 use super::list::note_connection;
 use crate::exit::{CommandResult, Exit};
-use crate::out::{Out, PlainFormat, print_error};
+use crate::out::{Out, PlainFormat};
 use crate::release_server::ReleaseServer;
 use crate::show::{freezes, releases as show};
+use crate::stderr::print_error;
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct WaitFlags {
