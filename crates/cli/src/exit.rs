@@ -8,7 +8,7 @@ use verbs::VerbError;
 
 use crate::advice::with_advice;
 
-/// How a command ended, the same for every command.
+/// How a command ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Exit {
     /// Done, or the state that was asked for is reached.
@@ -27,7 +27,7 @@ pub(crate) enum Exit {
 
 /// The codes as `sluice --help` shows them.
 pub(crate) const TABLE: &str = "\
-Exit codes, the same for every command:
+Exit codes (check and rehearse have their own):
   0  done, or the requested state is reached
   1  the rollout or the command failed
   2  wrong usage

@@ -7,8 +7,9 @@ use super::change;
 use crate::exit::CommandResult;
 use crate::out::Out;
 
-/// Cancel a release and roll back to the stable revision at once; works while paused, and for a Rollout
-/// without the operator
+/// Cancel a release and roll back to the stable revision at once
+///
+/// It works while paused, and for a Rollout without the operator.
 #[derive(clap::Args, Debug)]
 pub(crate) struct AbortArgs {
     #[command(flatten)]

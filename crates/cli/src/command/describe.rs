@@ -31,7 +31,7 @@ use crate::show::steps::table;
 use crate::show::table::{Cell, columns, toned};
 use crate::show::tree::{header, info, mark};
 
-/// Show everything about a rollout: spec, steps, conditions, budgets, revisions, Pods, Events
+/// Show all about a rollout: spec, steps, conditions, budgets, revisions, Pods, Events
 #[derive(clap::Args, Debug)]
 pub(crate) struct DescribeArgs {
     /// The rollout, as NAME or TYPE/NAME

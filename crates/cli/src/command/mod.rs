@@ -1,9 +1,8 @@
 //! The commands. Each has a file with its clap arguments and a `run` function, a variant of [`Command`],
-//! and a line in [`CommandLine::run`].
+//! a line in [`CommandLine::run`], and a place in a group of [`help`].
 
 mod abort;
 mod adopt;
-
 mod approve;
 mod build;
 mod change;
@@ -17,6 +16,7 @@ mod demo;
 mod describe;
 mod freezes;
 mod get;
+pub(crate) mod help;
 mod history;
 mod install;
 mod launch;
@@ -44,8 +44,8 @@ use crate::out::Out;
 /// How a rollout is named, as `sluice --help` shows it.
 const NAMES: &str = "\
 A rollout is named by NAME, or by TYPE/NAME or TYPE NAME if that is ambiguous:
-  statefulsetrollout/NAME (ssr)            by percent
   rollout/NAME (ro)                        by steps
+  statefulsetrollout/NAME (ssr)            by percent
   deployment/NAME, statefulset/NAME, daemonset/NAME (deploy, sts, ds)
                                            the rollout that manages this workload
   batchrelease/NAME (br)                   the Rollout that owns it, or itself";
@@ -151,7 +151,7 @@ mod tests {
 
     #[test]
     fn the_help_text_is_as_it_was_read_last() {
-        let mut command = CommandLine::command().term_width(100);
+        let mut command = help::grouped(CommandLine::command()).term_width(100);
         command.build();
         let mut text = command.render_long_help().to_string();
         let names: Vec<String> =
@@ -253,6 +253,6 @@ mod tests {
         check("check -f a.yaml --pods b.json --save c", Some(2));
         check("cluster --listen 0.0.0.0:6443", Some(2));
         check("cluster --nodes 0", Some(2));
-        check("demo canary", Some(2));
+        check("demo parrot", Some(2));
     }
 }

@@ -9,7 +9,9 @@ use super::change;
 use crate::exit::CommandResult;
 use crate::out::Out;
 
-/// Retry after failed checks, a rollback or lost Nodes, or a StatefulsetRollout after a failure or leak
+/// Retry after failed checks, a rollback or lost Nodes
+///
+/// It also starts a StatefulsetRollout again after a failure or leak.
 ///
 /// A step whose checks failed is watched for a whole duration again. Otherwise a StatefulsetRollout gets a
 /// new rolloutIdentity. A Rollout that is blocked by NodesLost accepts the loss for this revision. A member of a

@@ -7,7 +7,7 @@ use std::ffi::OsString;
 
 use clap::{CommandFactory, FromArgMatches};
 
-use crate::command::CommandLine;
+use crate::command::{CommandLine, help};
 use crate::exit::CommandResult;
 use crate::out::Out;
 use crate::program::{is_named, program};
@@ -26,7 +26,7 @@ impl Invocation {
         if is_named("kubectl_complete-sluice") {
             return Self::Complete(words);
         }
-        let root = CommandLine::command().bin_name(program()).no_binary_name(true);
+        let root = help::grouped(CommandLine::command()).bin_name(program()).no_binary_name(true);
         let words = words::normalize(&root, words);
         let line = CommandLine::from_arg_matches(&root.get_matches_from(words));
         Self::Command(Box::new(line.unwrap_or_else(|error| error.exit())))

@@ -27,8 +27,9 @@ use crate::out::{Out, PlainFormat};
 use crate::show::counted;
 use crate::show::paint::Paint;
 
-/// Check manifests offline: StatefulsetRollouts, Rollouts, BatchReleases, RolloutChecks, bedrock.yaml
+/// Check manifests or a bedrock.yaml offline
 ///
+/// It checks Rollouts, StatefulsetRollouts, BatchReleases and RolloutChecks.
 /// Their workloads, PodDisruptionBudgets, Services and routes are checked too, if they are in the files.
 #[derive(clap::Args, Debug)]
 pub(crate) struct LintArgs {

@@ -32,7 +32,7 @@ Exit codes:
   2  bad input
   3  it never finishes";
 
-/// Play a whole rollout on a virtual clock: whether it finishes, how long it takes, and what if it fails
+/// Play a rollout on a virtual clock: whether it finishes, when, and what if it fails
 ///
 /// With only -f, it needs no cluster. With NAME, it plays a copy of the live rollout, and writes
 /// nothing to the cluster.
