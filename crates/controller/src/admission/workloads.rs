@@ -32,7 +32,7 @@ pub(super) fn review_request(admission: &Webhook, request: &Value) -> ReviewResu
     let workload = WorkloadKey::new(kind, key);
     let amended = match rejected::review(admission, &workload, request) {
         Ok(amended) => amended,
-        Err(message) => return ReviewResult::unavailable(message),
+        Err(refusal) => return *refusal,
     };
     let mut result = hold_amended(admission, &workload, new, &amended);
     let new = &amended.new;

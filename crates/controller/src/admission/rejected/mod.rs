@@ -3,6 +3,8 @@
 //! This comes before the ordinary review, and amends the update that it sees. The API server may send our own
 //! answer back to us, so amending twice must change nothing.
 
+mod refusal;
+
 use cluster::observe::rollout::{RepeatContext, repeat_context};
 use cluster::rollback::{WORKLOAD_TEMPLATE, leftovers, rejected};
 use cluster::workload::{
@@ -20,6 +22,7 @@ use resources::rollout::names::{
 use serde_json::{Value, json};
 
 use super::Webhook;
+use super::answer::ReviewResult;
 
 /// An update, after the rejection has had its say.
 #[derive(Debug)]
@@ -40,12 +43,12 @@ struct Around {
     repeat: RepeatContext,
 }
 
-/// Amends the update in `request`. The error is why it has to be sent again later.
+/// Amends the update in `request`. The error is a refusal.
 pub(super) fn review(
     admission: &Webhook,
     workload: &WorkloadKey,
     request: &Value,
-) -> Result<Amended, String> {
+) -> Result<Amended, Box<ReviewResult>> {
     let (old, new) = (&request["oldObject"], &request["object"]);
     let mut around = Around::default();
     if rejected::in_force(old).is_some() {
@@ -54,10 +57,10 @@ pub(super) fn review(
         let leader = match context.around {
             Owners::Known { leader, .. } => leader,
             Owners::Unknown(why) => {
-                return Err(format!(
+                return Err(Box::new(ReviewResult::unavailable(format!(
                     "{workload} has a rejected revision, and the operator does not know yet whether to hold \
                      it ({why}): try again"
-                ));
+                ))));
             }
         };
         around = Around {
@@ -66,23 +69,33 @@ pub(super) fn review(
             repeat: repeat_context(caches, workload, old, new).unwrap_or_default(),
         };
     }
-    Ok(amend(workload, request, &around))
+    amend(workload, request, &around)
 }
 
-fn amend(workload: &WorkloadKey, request: &Value, around: &Around) -> Amended {
+fn amend(
+    workload: &WorkloadKey,
+    request: &Value,
+    around: &Around,
+) -> Result<Amended, Box<ReviewResult>> {
     let (kind, old, sent) = (workload.kind, &request["oldObject"], &request["object"]);
-    let Some(mut record) = rejected::in_force(old) else { return forget(kind, old, sent, false) };
+    let Some(mut record) = rejected::in_force(old) else {
+        return Ok(forget(kind, old, sent, false));
+    };
     let stored = rejected::is_stored(&record, old);
     // The operator takes the template out where its hold would fail. Git still has it then.
     let withdrawn = stored && template_differs(old, sent) && ownership::is_operator(request);
     let verdict = if withdrawn { Verdict::Revert } else { judge(update(&record, request, around)) };
     let (before, mut new) = match (verdict, around.rollout.as_deref()) {
-        (Verdict::Forget, _) => return forget(kind, old, sent, stored),
+        (Verdict::Forget, _) => return Ok(forget(kind, old, sent, stored)),
+        (Verdict::RefuseRestart, _) => return Err(refusal::restart(workload, &record).into()),
+        (Verdict::RefuseScaling, _) => return Err(refusal::scaling(workload, &record).into()),
         (Verdict::Revert, _) => {
             record.restored = template_fingerprint(&sent["spec"]["template"]);
             (None, unheld(kind, old, sent))
         }
-        (_, None) => return Amended { old: Some(old.clone()), new: sent.clone(), warning: None },
+        (_, None) => {
+            return Ok(Amended { old: Some(old.clone()), new: sent.clone(), warning: None });
+        }
         (Verdict::Remember, _) if was_forgotten(sent) => {
             (Some(old), with_marks_of(kind, old, sent))
         }
@@ -92,8 +105,9 @@ fn amend(workload: &WorkloadKey, request: &Value, around: &Around) -> Amended {
     };
     record.rejected.held = match verdict {
         Verdict::Revert => withdrawn,
+        // The first review of this update may have seen a repeat or a revert.
         Verdict::Remember => {
-            record.rejected.held || rejected::read(sent).is_some_and(|it| it.rejected.held)
+            stored || rejected::read(sent).map_or(record.rejected.held, |it| it.rejected.held)
         }
         _ => true,
     };
@@ -104,7 +118,7 @@ fn amend(workload: &WorkloadKey, request: &Value, around: &Around) -> Amended {
         Verdict::KeepStable => Some(format!("{workload} keeps its stable template: {message}")),
         _ => rejected::is_stored(&record, &new).then(|| format!("{workload}: {message}")),
     };
-    Amended { old: before.cloned(), new, warning }
+    Ok(Amended { old: before.cloned(), new, warning })
 }
 
 fn update(record: &Record, request: &Value, around: &Around) -> Update {
@@ -120,6 +134,7 @@ fn update(record: &Record, request: &Value, around: &Around) -> Update {
         _ if template_fingerprint(&leftovers::without(old, asked)) == record.template => {
             Template::Rejected { can_be_held: false }
         }
+        _ if is_restart(old, new) && !ownership::is_syncer(request) => Template::Restarted,
         _ => Template::New,
     };
     let is_new = |id: Option<&str>, before: Option<&str>| {
@@ -132,7 +147,21 @@ fn update(record: &Record, request: &Value, around: &Around) -> Update {
         retry: annotation(new, ANNOTATION) == Some(RETRY),
         new_id: is_new(annotation(new, ROLLOUT_ID), annotation(old, ROLLOUT_ID))
             || is_new(label(new, ROLLOUT_ID), label(old, ROLLOUT_ID)),
+        held: record.rejected.held && around.rollout.is_some(),
+        leaves_zero: rejected::is_stored(record, old)
+            && old["spec"]["replicas"] == 0
+            && new["spec"]["replicas"] != 0,
     }
+}
+
+/// Whether the template changes in nothing but the time of its last restart.
+fn is_restart(old: &Value, new: &Value) -> bool {
+    const RESTARTED_AT: &str = "kubectl.kubernetes.io/restartedAt";
+    annotation(&new["spec"]["template"], RESTARTED_AT).is_some_and(|time| {
+        let mut restarted = old.clone();
+        restarted["spec"]["template"]["metadata"]["annotations"][RESTARTED_AT] = time.into();
+        !template_differs(&restarted, new)
+    })
 }
 
 /// Leaves no record but the one that a rollback brings. If the rejected template was `stored`, its hold makes way

@@ -48,7 +48,7 @@ fn write(kind: Kind, manager: &str, old: &Value, new: &Value, around: &Around) -
     let once = |new: &Value| {
         let request =
             json!({"options": {"fieldManager": manager}, "oldObject": old, "object": new});
-        amend(&WorkloadKey::new(kind, Key::new("shop", "web")), &request, around)
+        amend(&WorkloadKey::new(kind, Key::new("shop", "web")), &request, around).unwrap()
     };
     let amended = once(new);
     assert_eq!(once(&amended.new).new, amended.new, "{kind:?}");
@@ -83,7 +83,7 @@ fn a_syncers_repeat_is_stored_under_a_hold_and_the_record_survives_a_replace() {
         assert!(!kind.held_fields(&old).is_empty(), "{old}");
         let again = write(kind, FLUX, &old, &manifest(kind, "v2"), &around(false));
         assert_eq!((held(&again.new), again.old), (Some(true), Some(old)));
-        assert!(again.warning.unwrap().contains("revision r2 was rejected"));
+        assert!(again.warning.unwrap().contains("revision r2 (v2) was rejected"));
     }
 }
 
@@ -224,5 +224,9 @@ async fn a_repeat_waits_until_the_rollouts_are_listed() {
     let workload = WorkloadKey::new(Kind::Deployment, Key::new("shop", "web"));
     let request = json!({"oldObject": old, "object": at(&old, "v2")});
     let refusal = review(&super::super::fixture::admission(), &workload, &request).unwrap_err();
-    assert!(refusal.ends_with("try again"), "{refusal}");
+    let answer = refusal.answer(&request);
+    assert!(
+        answer["response"]["status"]["message"].as_str().unwrap().ends_with("try again"),
+        "{answer}"
+    );
 }
