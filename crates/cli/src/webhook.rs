@@ -11,8 +11,8 @@ use http::{Request, header};
 use kube::{Client, Config};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
-use simcluster::admission::{WebhookCall, WebhookCaller};
 use simcluster::json::Value;
+use simcluster::server::admission::{WebhookCall, WebhookCaller};
 
 /// The API server's own limit, when a configuration names none.
 const TIME_OUT: Duration = Duration::from_secs(10);

@@ -7,9 +7,10 @@ use jiff::{SignedDuration, Timestamp};
 use resources::rollout::names::{CONTROLLER_REVISION_HASH, POD_TEMPLATE_HASH};
 use simcluster::behaviour::kruise::in_place;
 use simcluster::behaviour::kubelet::script::Script;
-use simcluster::behaviour::{pod, select};
+use simcluster::behaviour::select;
 use simcluster::json::Value;
 use simcluster::object;
+use simcluster::object::pod;
 
 use crate::Options;
 use crate::snapshot::Snapshot;

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use simcluster::behaviour::{pod, select};
+use simcluster::behaviour::select;
 use simcluster::json::Value;
 use simcluster::object;
+use simcluster::object::pod;
 
 use crate::pods::revision;
 use crate::report::{Counts, PodLife, Sample, Time};

@@ -8,7 +8,6 @@ use axum::serve::{Listener, ListenerExt};
 use jiff::{SignedDuration, Timestamp};
 use tokio::net::TcpListener;
 
-use crate::admission::WebhookCaller;
 use crate::behaviour::kubelet::script::Scripts;
 use crate::behaviour::{WriteRequest, kruise};
 use crate::driver::{Conduct, Driver, Thrift};
@@ -17,6 +16,7 @@ use crate::http::{Clock, HttpState, router};
 use crate::json::json;
 use crate::object::{CRDS, NAMESPACES, NODES};
 use crate::server::Server;
+use crate::server::admission::WebhookCaller;
 
 /// What a cluster is made of.
 #[derive(Clone)]
@@ -156,7 +156,7 @@ impl SimCluster {
 /// A Node that is ready and has room for everything.
 fn node(number: usize, now: Timestamp) -> crate::json::Value {
     let name = format!("node-{number}");
-    let at = crate::server::meta::stamp(now);
+    let at = crate::object::stamp(now);
     let room = json!({"cpu": "64", "memory": "256Gi", "pods": "1k"});
     json!({
         "metadata": {"name": name, "labels": {

@@ -5,12 +5,11 @@
 
 use jiff::Timestamp;
 
-use crate::behaviour::pod;
 use crate::behaviour::{budget, select};
 use crate::error::{ApiError, Cause};
 use crate::json::{Value, json};
-use crate::object::{self, Object};
-use crate::server::options::DeleteOptions;
+use crate::object::{self, Object, pod};
+use crate::options::DeleteOptions;
 
 /// How many evictions a budget may hold that its controller has not confirmed.
 const UNCONFIRMED_LIMIT: usize = 2000;
@@ -127,7 +126,7 @@ fn take_slot(budget: &Value, pod: &str, now: Timestamp) -> Result<Value, ApiErro
     if allowed == 1 {
         budget::set_allowed_condition(&mut taken, now);
     }
-    taken["status"]["disruptedPods"][pod] = pod::stamp(now).into();
+    taken["status"]["disruptedPods"][pod] = object::stamp(now).into();
     Ok(taken)
 }
 

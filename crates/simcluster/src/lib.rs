@@ -4,15 +4,14 @@
 //! clock-free store with its watch log, and behaviours as pure steps over a view of it; and a thin axum layer
 //! that serves both `kubectl` and `kube::Client::new(router, ns)`.
 
-pub mod admission;
 pub mod apply;
 pub mod authorization;
 pub mod behaviour;
 pub mod body;
 pub mod builtin;
+pub mod causes;
 pub mod cluster;
 pub mod conform;
-pub mod conversion;
 pub mod crd;
 pub mod driver;
 pub mod error;
@@ -23,10 +22,14 @@ mod hash;
 pub mod http;
 pub mod json;
 pub mod kind;
+pub mod meta;
+pub mod names;
 pub mod object;
 pub mod openapi;
+pub mod options;
 pub mod patch;
 pub mod protobuf;
+pub mod route;
 pub mod selector;
 pub mod server;
 pub mod store;

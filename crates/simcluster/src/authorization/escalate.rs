@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::rules::{Granted, granted, has, rules_of};
-use super::{User, Wish, decide};
+use super::{AccessRequest, User, decide};
 use crate::error::ApiError;
 use crate::json::{Value, json};
 use crate::kind::Kind;
@@ -25,7 +25,7 @@ pub fn check(
     }
     let (namespace, name) = (object::namespace(after), object::name(after));
     let may = |verb: &str, plural: &str, name: &str| {
-        decide(store, user, &Wish::about(verb, GROUP, plural, namespace, name)).allowed
+        decide(store, user, &AccessRequest::about(verb, GROUP, plural, namespace, name)).allowed
     };
     let same = |field: &str| before.is_some_and(|before| before[field] == after[field]);
     let wanted = match kind.plural.as_str() {

@@ -7,14 +7,14 @@ pub mod escalate;
 mod rules;
 pub mod token;
 mod user;
-mod wish;
+mod access;
 
 use crate::json::{Value, json};
 use crate::store::Store;
 
+pub use access::{AccessRequest, AccessTarget};
 pub use rules::{Granted, granted};
 pub use user::{MASTERS, User};
-pub use wish::{Place, Wish};
 
 /// A yes or a no, and why.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,12 +26,12 @@ pub struct Verdict {
 }
 
 /// Whether this user may do this.
-pub fn decide(store: &Store, user: &User, wish: &Wish<'_>) -> Verdict {
+pub fn decide(store: &Store, user: &User, access: &AccessRequest<'_>) -> Verdict {
     if user.is_master() {
         return Verdict { allowed: true, reason: String::new() };
     }
-    let (granted, missing) = granted(store, user, wish.namespace());
-    match granted.iter().find(|granted| wish.is_in(&granted.rule)) {
+    let (granted, missing) = granted(store, user, access.namespace());
+    match granted.iter().find(|granted| access.is_in(&granted.rule)) {
         Some(granted) => {
             Verdict { allowed: true, reason: format!("RBAC: allowed by {}", granted.by) }
         }
@@ -47,7 +47,7 @@ fn why(missing: &[String]) -> String {
     }
 }
 
-/// `status` of a review of one wish.
+/// `status` of a review of one access.
 pub fn status(verdict: &Verdict) -> Value {
     let mut status = json!({"allowed": verdict.allowed});
     if !verdict.reason.is_empty() {

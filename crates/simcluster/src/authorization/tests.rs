@@ -40,26 +40,26 @@ fn store() -> Store {
 }
 
 #[track_caller]
-fn check(user: &str, wish: &Wish<'_>, expect: bool) {
-    let verdict = decide(&store(), &User::named(user, Vec::new()), wish);
-    assert_eq!(verdict.allowed, expect, "{user} {wish:?}: {}", verdict.reason);
+fn check(user: &str, access: &AccessRequest<'_>, expect: bool) {
+    let verdict = decide(&store(), &User::named(user, Vec::new()), access);
+    assert_eq!(verdict.allowed, expect, "{user} {access:?}: {}", verdict.reason);
 }
 
 #[test]
 fn a_rule_allows_what_it_names_and_nothing_else() {
-    let pods = |verb, namespace| Wish::about(verb, "", "pods", namespace, "");
+    let pods = |verb, namespace| AccessRequest::about(verb, "", "pods", namespace, "");
     check("jane", &pods("get", "a"), true);
     check("jane", &pods("delete", "a"), false);
     check("jane", &pods("get", ""), false);
     check("joe", &pods("get", "a"), false);
     check("system:serviceaccount:a:robot", &pods("list", "a"), true);
     check("system:serviceaccount:b:robot", &pods("list", "a"), false);
-    check("jane", &Wish::about("get", "", "services/status", "a", "x"), true);
-    check("jane", &Wish::about("get", "", "pods/log", "a", "x"), false);
-    check("jane", &Wish::about("delete", "apps", "statefulsets", "a", "web"), true);
-    check("jane", &Wish::about("delete", "apps", "statefulsets", "a", "other"), false);
-    check("jane", &Wish::about("list", "apps", "statefulsets", "a", ""), false);
-    let path = |path| Wish { verb: "get".to_owned(), place: Place::Path(path) };
+    check("jane", &AccessRequest::about("get", "", "services/status", "a", "x"), true);
+    check("jane", &AccessRequest::about("get", "", "pods/log", "a", "x"), false);
+    check("jane", &AccessRequest::about("delete", "apps", "statefulsets", "a", "web"), true);
+    check("jane", &AccessRequest::about("delete", "apps", "statefulsets", "a", "other"), false);
+    check("jane", &AccessRequest::about("list", "apps", "statefulsets", "a", ""), false);
+    let path = |path| AccessRequest { verb: "get".to_owned(), place: AccessTarget::Path(path) };
     check("jane", &path("/apis/apps/v1"), true);
     check("jane", &path("/metrics"), false);
 }
@@ -67,11 +67,11 @@ fn a_rule_allows_what_it_names_and_nothing_else() {
 #[test]
 fn a_binding_without_its_role_is_told() {
     let user = User::named("jane", Vec::new());
-    let wish = Wish::about("get", "", "pods", "b", "p");
-    let verdict = decide(&store(), &user, &wish);
+    let access = AccessRequest::about("get", "", "pods", "b", "p");
+    let verdict = decide(&store(), &user, &access);
     assert_eq!(verdict.reason, "RBAC: role.rbac.authorization.k8s.io \"reader\" not found");
     assert_eq!(
-        wish.refusal(&user, &verdict.reason).message,
+        access.refusal(&user, &verdict.reason).message,
         "pods \"p\" is forbidden: User \"jane\" cannot get resource \"pods\" in API group \"\" in \
          the namespace \"b\": RBAC: role.rbac.authorization.k8s.io \"reader\" not found"
     );

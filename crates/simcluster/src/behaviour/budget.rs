@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::{Behaviour, Change, Step, View, WriteRequest, pod, select};
+use super::{Behaviour, Change, Step, View, WriteRequest, select};
 use crate::json::{Value, json};
-use crate::object::{self, BUDGETS, CRDS, Collection, Key, Object, PODS, STATEFULSETS};
+use crate::object::{self, BUDGETS, CRDS, Collection, Key, Object, PODS, STATEFULSETS, pod};
 
 const COMPONENT: &str = "controllermanager";
 /// How long an evicted Pod is taken for gone before the controller stops believing it.
@@ -264,7 +264,7 @@ fn put_condition(budget: &mut Value, allowed: bool, reason: &str, message: &str,
     let status = if allowed { "True" } else { "False" };
     let since = match pod::condition(budget, "DisruptionAllowed") {
         Some(before) if before["status"] == status => before["lastTransitionTime"].clone(),
-        _ => pod::stamp(now).into(),
+        _ => object::stamp(now).into(),
     };
     let observed = budget["status"]["observedGeneration"].as_i64().unwrap_or(0);
     let condition = json!({

@@ -4,8 +4,8 @@ use jiff::Timestamp;
 
 use super::{Behaviour, Change, Step, View, WriteRequest};
 use crate::json::{Value, json};
+use crate::meta;
 use crate::object::{self, CRDS, Collection, Key};
-use crate::server::meta;
 
 const CLEANUP: &str = "customresourcecleanup.apiextensions.k8s.io";
 
@@ -54,7 +54,7 @@ fn establish(key: &Key, crd: &Value, now: Timestamp) -> Option<WriteRequest> {
         json!({
             "type": type_,
             "status": "True",
-            "lastTransitionTime": meta::stamp(now),
+            "lastTransitionTime": object::stamp(now),
             "reason": reason,
             "message": message,
         })

@@ -1,10 +1,10 @@
 //! How Pods without an identity are made and deleted: ReplicaSets and DaemonSets do it with the same
 //! code, and say the same of it.
 
-use super::{Refusal, Verb, WriteRequest, own, pod};
+use super::{Refusal, Verb, WriteRequest, own};
 use crate::json::Value;
-use crate::object::{self, Key, PODS};
-use crate::server::meta::random_suffix;
+use crate::meta::random_suffix;
+use crate::object::{self, Key, PODS, pod};
 
 /// Longest prefix of a Pod's name.
 const PREFIX: usize = 58;

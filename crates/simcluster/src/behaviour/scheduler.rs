@@ -5,9 +5,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use jiff::Timestamp;
 
-use super::{Behaviour, Change, Step, View, WriteRequest, affinity, pod};
+use super::{Behaviour, Change, Step, View, WriteRequest, affinity};
 use crate::json::{Text, Value, json};
-use crate::object::{self, Key, NODES, Object, PODS};
+use crate::object::{self, Key, NODES, Object, PODS, pod};
 
 const COMPONENT: &str = "default-scheduler";
 
@@ -196,7 +196,7 @@ fn unschedulable(nodes: &[&Object], pod: &Value) -> String {
 
 /// A NoExecute and a NoSchedule taint under one key.
 pub(super) fn taints(key: &str, now: Timestamp) -> [Value; 2] {
-    let added = pod::stamp(now);
+    let added = object::stamp(now);
     [
         json!({"key": key, "effect": "NoSchedule", "timeAdded": added}),
         json!({"key": key, "effect": "NoExecute", "timeAdded": added}),

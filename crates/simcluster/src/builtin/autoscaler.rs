@@ -3,8 +3,8 @@
 
 use crate::json::{Map, Value, json};
 
-use super::causes::{Causes, list, text};
 use super::pod_set as set;
+use crate::causes::{Causes, list, text};
 
 /// How busy the processor may be where nobody says it, in percent of what was requested.
 const DEFAULT_PERCENT: i64 = 80;

@@ -4,8 +4,8 @@ use std::sync::OnceLock;
 
 use regex::Regex;
 
-use super::causes::Causes;
 use super::meta;
+use crate::causes::Causes;
 use crate::json::{Value, json};
 
 /// The spec of a budget.

@@ -1,9 +1,9 @@
 //! DaemonSets, with the annotation by which the server counts their templates.
 
-use super::causes::{Causes, text};
 use super::pod_set as set;
 use super::{rolling, template};
 use crate::behaviour::daemonset::GENERATION;
+use crate::causes::{Causes, text};
 use crate::json::{Value, json};
 
 /// Fills in the defaults.

@@ -1,8 +1,8 @@
 //! Deployments.
 
-use super::causes::{Causes, text};
 use super::pod_set as set;
 use super::{rolling, template};
+use crate::causes::{Causes, text};
 use crate::json::Value;
 
 /// Fills in the defaults.

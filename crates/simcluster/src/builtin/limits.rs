@@ -1,7 +1,7 @@
 //! LimitRanges: what a new Pod is given that says nothing, and what it may not ask for.
 
-use super::causes::{list, text};
 use super::pod_set as set;
+use crate::causes::{list, text};
 use crate::json::{Map, Value, json};
 use crate::kind::Kind;
 use crate::types::Quantity;

@@ -1,9 +1,10 @@
 //! Validation of metadata, the same for every kind.
 
-use super::causes::{Causes, list, text, texts};
-use super::{names, rbac};
+use super::rbac;
+use crate::causes::{Causes, list, text, texts};
 use crate::json::{Value, json};
 use crate::kind::Kind;
+use crate::names;
 use crate::object;
 
 const ANNOTATION_LIMIT: usize = 256 * 1024;

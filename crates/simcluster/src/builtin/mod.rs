@@ -1,5 +1,6 @@
 //! What the server knows about each built-in kind: defaults, validation, immutable fields.
 
+use crate::causes::Causes;
 use crate::error::Cause;
 use crate::json::{Value, json};
 use crate::kind::Kind;
@@ -7,12 +8,10 @@ use crate::types::Shape;
 
 mod autoscaler;
 mod budget;
-mod causes;
 mod daemonset;
 mod deployment;
 pub(crate) mod limits;
 mod meta;
-pub mod names;
 mod others;
 mod plain;
 mod pod;
@@ -24,8 +23,6 @@ mod statefulset;
 mod status;
 mod template;
 
-use causes::Causes;
-pub use causes::Causes as FieldErrors;
 use pod::set as pod_set;
 
 const RBAC: &str = "rbac.authorization.k8s.io";

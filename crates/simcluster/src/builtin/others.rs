@@ -1,9 +1,9 @@
 //! The kinds that are kept and handed out, with nothing behind them: their defaults, and of some what
 //! may be wrong with them.
 
-use super::causes::{Causes, text};
 use super::pod::default_template;
 use super::pod_set as set;
+use crate::causes::{Causes, text};
 use crate::json::{Map, Value, json};
 use crate::kind::Kind;
 

@@ -3,9 +3,10 @@
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
-use super::causes::{Causes, list, text};
-use super::{names, pod_set as set};
+use super::pod_set as set;
+use crate::causes::{Causes, list, text};
 use crate::json::{Map, Value, json};
+use crate::names;
 use crate::{body, object};
 
 /// Defaults of a Service, but for what is allocated.

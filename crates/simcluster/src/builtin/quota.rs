@@ -1,7 +1,7 @@
 //! What is wrong with a ResourceQuota. Nothing here counts what it limits: where a cluster runs no
 //! controller for it, none does.
 
-use super::causes::{Causes, list};
+use crate::causes::{Causes, list};
 use crate::json::Value;
 use crate::types::Quantity;
 

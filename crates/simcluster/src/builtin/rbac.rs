@@ -1,7 +1,7 @@
 //! Roles and their bindings: kept and checked, but never asked when a request comes.
 
-use super::causes::{Causes, list, text};
 use super::pod_set as set;
+use crate::causes::{Causes, list, text};
 use crate::json::Value;
 
 const GROUP: &str = "rbac.authorization.k8s.io";

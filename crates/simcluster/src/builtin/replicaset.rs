@@ -1,8 +1,8 @@
 //! ReplicaSets.
 
-use super::causes::Causes;
 use super::pod_set as set;
 use super::template;
+use crate::causes::Causes;
 use crate::json::Value;
 
 /// Fills in the defaults.

@@ -1,7 +1,7 @@
 //! Strategies that may be a rolling update, with amounts that are a number or a percentage.
 
-use super::causes::{Causes, text};
 use super::pod_set as set;
+use crate::causes::{Causes, text};
 use crate::json::{Map, Value};
 
 /// Fills in the strategy at `field`: a rolling update unless it says otherwise, with these amounts.

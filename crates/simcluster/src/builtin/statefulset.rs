@@ -1,8 +1,8 @@
 //! StatefulSets.
 
-use super::causes::{Causes, list, text};
 use super::pod_set as set;
 use super::{meta, template};
+use crate::causes::{Causes, list, text};
 use crate::json::{Map, Value, json};
 use crate::selector::LabelSelector;
 

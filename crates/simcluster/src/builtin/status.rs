@@ -1,9 +1,9 @@
 //! Validation of the statuses that controllers write.
 
-use super::causes::{Causes, list, text};
-use super::names;
+use crate::causes::{Causes, list, text};
 use crate::json::Value;
 use crate::kind::Kind;
+use crate::names;
 
 /// What a kind's status has to keep to.
 struct Rules {

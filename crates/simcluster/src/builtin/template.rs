@@ -1,10 +1,10 @@
 //! The Pod template of a workload, and the selector that has to select it: rules of all kinds that
 //! have both.
 
-use super::causes::{Causes, text};
 use super::meta;
 use super::pod::{default_template, validate_template};
 use super::pod_set as set;
+use crate::causes::{Causes, text};
 use crate::json::{Map, Value};
 use crate::selector::LabelSelector;
 

@@ -2,7 +2,7 @@
 
 use super::rules;
 use super::validate::validate;
-use crate::builtin::FieldErrors;
+use crate::causes::Causes;
 use crate::error::Cause;
 use crate::json::{Value, json};
 use crate::object;
@@ -26,7 +26,7 @@ pub fn default_definition(crd: &mut Value) {
 
 /// What is wrong with a definition: names, versions, and that each schema is structural.
 pub fn check(crd: &Value) -> Vec<Cause> {
-    let mut out = FieldErrors::default();
+    let mut out = Causes::default();
     let spec = &crd["spec"];
     let (plural, group) = (&spec["names"]["plural"], &spec["group"]);
     let wanted =
@@ -76,7 +76,7 @@ pub fn check(crd: &Value) -> Vec<Cause> {
     out.into_vec()
 }
 
-fn root(schema: &Value, path: &str, out: &mut FieldErrors) {
+fn root(schema: &Value, path: &str, out: &mut Causes) {
     structural(schema, path, out);
     match schema["type"].as_str() {
         None => out.required(format!("{path}.type"), "must not be empty at the root"),
@@ -89,7 +89,7 @@ fn root(schema: &Value, path: &str, out: &mut FieldErrors) {
 
 const TYPES: [&str; 6] = ["array", "boolean", "integer", "number", "object", "string"];
 
-fn structural(schema: &Value, path: &str, out: &mut FieldErrors) {
+fn structural(schema: &Value, path: &str, out: &mut Causes) {
     if let Some(name) = schema["type"].as_str()
         && !TYPES.contains(&name)
     {
@@ -155,7 +155,7 @@ fn rule_in_go(rule: &Value) -> String {
     )
 }
 
-fn typed(schema: &Value, path: &str, why: &str, out: &mut FieldErrors) {
+fn typed(schema: &Value, path: &str, why: &str, out: &mut Causes) {
     let free = schema["x-kubernetes-int-or-string"] == true
         || schema["x-kubernetes-preserve-unknown-fields"] == true;
     if !free && schema["type"].as_str().is_none_or(str::is_empty) {
@@ -163,7 +163,7 @@ fn typed(schema: &Value, path: &str, why: &str, out: &mut FieldErrors) {
     }
 }
 
-fn list_map(schema: &Value, path: &str, out: &mut FieldErrors) {
+fn list_map(schema: &Value, path: &str, out: &mut Causes) {
     if schema["x-kubernetes-list-type"] != "map" {
         return;
     }

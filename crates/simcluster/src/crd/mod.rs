@@ -1,6 +1,6 @@
 //! Custom kinds: acceptance of a CRD, and pruning, defaults and validation by its schema.
 
-use crate::builtin::FieldErrors;
+use crate::causes::Causes;
 use crate::error::Cause;
 use crate::json::Value;
 use crate::kind::ScalePaths;
@@ -47,7 +47,7 @@ pub fn validate(schema: &Value, object: &Value, old: Option<&Value>) -> Vec<Caus
 
 /// What is wrong with the numbers that a scale of the object would show.
 pub fn validate_scale(paths: &ScalePaths, object: &Value) -> Vec<Cause> {
-    let mut out = FieldErrors::default();
+    let mut out = Causes::default();
     validate::scale(paths, object, &mut out);
     out.into_vec()
 }

@@ -4,21 +4,21 @@ use regex::Regex;
 
 use super::path::At;
 use crate::body::go_format;
-use crate::builtin::FieldErrors;
+use crate::causes::Causes;
 use crate::error::Cause;
 use crate::json::{Value, json};
 use crate::kind::ScalePaths;
 
 /// What is wrong by the schema alone, rules in CEL aside. What is as it was in `old` passes.
 pub(super) fn validate(schema: &Value, object: &Value, old: Option<&Value>) -> Vec<Cause> {
-    let mut out = FieldErrors::default();
+    let mut out = Causes::default();
     if !schema.is_null() {
         walk(schema, object, old, At::Root, &mut out);
     }
     out.into_vec()
 }
 
-fn walk(schema: &Value, value: &Value, old: Option<&Value>, path: At<'_>, out: &mut FieldErrors) {
+fn walk(schema: &Value, value: &Value, old: Option<&Value>, path: At<'_>, out: &mut Causes) {
     if old == Some(value) || (value.is_null() && schema["nullable"] == true) {
         return;
     }
@@ -82,7 +82,7 @@ fn walk(schema: &Value, value: &Value, old: Option<&Value>, path: At<'_>, out: &
 }
 
 /// What a scale says of the object behind it: its numbers have to be such.
-pub(super) fn scale(paths: &ScalePaths, object: &Value, out: &mut FieldErrors) {
+pub(super) fn scale(paths: &ScalePaths, object: &Value, out: &mut Causes) {
     for path in [&paths.spec_replicas, &paths.status_replicas] {
         let found = object.pointer(&path.replace('.', "/")).unwrap_or(&Value::Null);
         match found.as_i64() {
@@ -113,7 +113,7 @@ fn go_name(value: &Value) -> &'static str {
     }
 }
 
-fn type_invalid(path: At<'_>, got: &str, wanted: &str, out: &mut FieldErrors) {
+fn type_invalid(path: At<'_>, got: &str, wanted: &str, out: &mut Causes) {
     out.extend([Cause::new(
         "FieldValueTypeInvalid",
         format!("Invalid value: \"{got}\": {path} in body must be of type {wanted}: \"{got}\""),
@@ -158,7 +158,7 @@ fn count(
     what: &str,
     number: usize,
     path: At<'_>,
-    out: &mut FieldErrors,
+    out: &mut Causes,
 ) {
     let limit = |key: &str| schema[key].as_u64().and_then(|limit| usize::try_from(limit).ok());
     if let Some(limit) = limit(least).filter(|limit| number < *limit) {
@@ -174,7 +174,7 @@ fn count(
     }
 }
 
-fn validate_text(schema: &Value, text: &str, path: At<'_>, out: &mut FieldErrors) {
+fn validate_text(schema: &Value, text: &str, path: At<'_>, out: &mut Causes) {
     let (value, letters) = (json!(text), text.chars().count());
     let limit = |key: &str| schema[key].as_u64().and_then(|limit| usize::try_from(limit).ok());
     if let Some(limit) = limit("maxLength").filter(|limit| letters > *limit) {
@@ -204,7 +204,7 @@ fn validate_text(schema: &Value, text: &str, path: At<'_>, out: &mut FieldErrors
     }
 }
 
-fn number(schema: &Value, value: &Value, path: At<'_>, out: &mut FieldErrors) {
+fn number(schema: &Value, value: &Value, path: At<'_>, out: &mut Causes) {
     let Some(number) = value.as_f64() else { return };
     if let Some(limit) = schema["maximum"].as_f64() {
         let open = schema["exclusiveMaximum"] == true;
@@ -243,7 +243,7 @@ fn number(schema: &Value, value: &Value, path: At<'_>, out: &mut FieldErrors) {
     }
 }
 
-fn duplicates(schema: &Value, list: &[Value], path: At<'_>, out: &mut FieldErrors) {
+fn duplicates(schema: &Value, list: &[Value], path: At<'_>, out: &mut Causes) {
     let named: Vec<Value> = match schema["x-kubernetes-list-type"].as_str() {
         Some("set") => list.to_vec(),
         Some("map") => {
@@ -267,14 +267,14 @@ fn duplicates(schema: &Value, list: &[Value], path: At<'_>, out: &mut FieldError
     }
 }
 
-fn combinations(schema: &Value, value: &Value, path: At<'_>, out: &mut FieldErrors) {
+fn combinations(schema: &Value, value: &Value, path: At<'_>, out: &mut Causes) {
     let passes = |branch: &Value| {
-        let mut inner = FieldErrors::default();
+        let mut inner = Causes::default();
         walk(branch, value, None, path, &mut inner);
         inner.is_empty()
     };
     let branches = |key: &str| schema[key].as_array().map_or(&[][..], Vec::as_slice);
-    let refuse = |why: &str, out: &mut FieldErrors| {
+    let refuse = |why: &str, out: &mut Causes| {
         out.invalid(path.to_string(), &json!(""), &format!("\"{path}\" {why}"));
     };
     let (all, some, one) = (branches("allOf"), branches("anyOf"), branches("oneOf"));

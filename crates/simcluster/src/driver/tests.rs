@@ -3,12 +3,13 @@ mod life;
 mod looks;
 
 use super::*;
-use crate::behaviour::{View, WriteRequest, node, pod};
+use crate::behaviour::{View, WriteRequest, node};
 use crate::json::{Value, json};
 use crate::object::{
     self, BUDGETS, CLAIMS, CONTROLLER_REVISIONS, Collection, NAMESPACES, NODES, PODS, STATEFULSETS,
+    pod,
 };
-use crate::server::options::DeleteOptions;
+use crate::options::DeleteOptions;
 
 /// A server with three nodes, everything that runs behind it, and a clock that jumps from one due
 /// time to the next.

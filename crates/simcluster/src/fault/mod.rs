@@ -21,7 +21,7 @@ use tokio::sync::Notify;
 
 pub use self::request::Asked;
 
-/// How likely each fault is for a request that it can befall, from 0 to 1.
+/// How likely each fault is for a request that it applies to, from 0 to 1.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Rates {
     /// 409 "the object has been modified" to a PUT or PATCH, which is not carried out.
@@ -133,7 +133,7 @@ impl Fault {
         Self::Slow,
     ];
 
-    fn can_befall(self, asked: Asked) -> bool {
+    fn applies_to(self, asked: Asked) -> bool {
         match self {
             Self::Conflict => asked == Asked::Update,
             Self::Throttled | Self::TooMany | Self::ServerError | Self::Unavailable => true,
@@ -170,7 +170,7 @@ impl FaultPlan {
         // One draw for each kind, suitable or not, so that a rate of one kind moves no other.
         let mut drawn = Fault::ALL.map(|fault| (fault, rng.f64())).into_iter();
         drawn
-            .find(|(fault, draw)| fault.can_befall(asked) && *draw < self.rates.of(*fault))
+            .find(|(fault, draw)| fault.applies_to(asked) && *draw < self.rates.of(*fault))
             .map(|(fault, _)| fault)
     }
 

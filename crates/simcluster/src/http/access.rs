@@ -9,9 +9,9 @@ use std::collections::BTreeMap;
 use http::{HeaderMap, Method, header};
 use jiff::Timestamp;
 
-use super::route::Target;
-use crate::authorization::{Place, User, Verdict, Wish, decide, token};
+use crate::authorization::{AccessRequest, AccessTarget, User, Verdict, decide, token};
 use crate::error::ApiError;
+use crate::route::Target;
 use crate::store::Store;
 
 /// The user that everybody is on a cluster without tokens.
@@ -43,7 +43,7 @@ pub struct Access {
 fn extra(headers: &HeaderMap) -> BTreeMap<String, Vec<String>> {
     let mut out: BTreeMap<String, Vec<String>> = BTreeMap::new();
     for (name, value) in headers {
-        let key = name.as_str().strip_prefix("impersonate-extra-").map(super::route::decode);
+        let key = name.as_str().strip_prefix("impersonate-extra-").map(crate::route::decode);
         if let (Some(key), Ok(value)) = (key, value.to_str()) {
             out.entry(key).or_default().push(value.to_owned());
         }
@@ -113,25 +113,29 @@ impl Access {
         let account = name.strip_prefix("system:serviceaccount:").and_then(|it| it.split_once(':'));
         let mut wishes = vec![match account {
             Some((namespace, name)) => {
-                Wish::about("impersonate", "", "serviceaccounts", namespace, name)
+                AccessRequest::about("impersonate", "", "serviceaccounts", namespace, name)
             }
-            None => Wish::about("impersonate", "", "users", "", &name),
+            None => AccessRequest::about("impersonate", "", "users", "", &name),
         }];
-        wishes.extend(groups.iter().map(|one| Wish::about("impersonate", "", "groups", "", one)));
+        wishes.extend(
+            groups.iter().map(|one| AccessRequest::about("impersonate", "", "groups", "", one)),
+        );
         let group = "authentication.k8s.io";
-        wishes.extend(uids.iter().map(|one| Wish::about("impersonate", group, "uids", "", one)));
+        wishes.extend(
+            uids.iter().map(|one| AccessRequest::about("impersonate", group, "uids", "", one)),
+        );
         let extra = extra(headers);
         wishes.extend(extra.iter().flat_map(|(key, values)| {
             let resource = format!("userextras/{key}");
             values
                 .iter()
-                .map(move |value| Wish::about("impersonate", group, &resource, "", value))
+                .map(move |value| AccessRequest::about("impersonate", group, &resource, "", value))
                 .collect::<Vec<_>>()
         }));
-        for wish in wishes {
-            let verdict = self.verdict(store, &user, &wish);
+        for access in wishes {
+            let verdict = self.verdict(store, &user, &access);
             if !verdict.allowed {
-                return Err(wish.refusal(&user, &verdict.reason));
+                return Err(access.refusal(&user, &verdict.reason));
             }
         }
         let uid = uids.into_iter().next().unwrap_or_default();
@@ -139,13 +143,18 @@ impl Access {
     }
 
     /// Whether nothing denies this, and some role allows it.
-    pub(crate) fn verdict(&self, store: &Store, user: &User, wish: &Wish<'_>) -> Verdict {
+    pub(crate) fn verdict(
+        &self,
+        store: &Store,
+        user: &User,
+        access: &AccessRequest<'_>,
+    ) -> Verdict {
         let is = |pattern: &str, value: &str| pattern == "*" || pattern == value;
-        let denied = match &wish.place {
-            Place::Path(_) => false,
-            Place::Resource { group, resource, .. } => self.denied.iter().any(|denial| {
+        let denied = match &access.place {
+            AccessTarget::Path(_) => false,
+            AccessTarget::Resource { group, resource, .. } => self.denied.iter().any(|denial| {
                 is(&denial.user, &user.name)
-                    && is(&denial.verb, &wish.verb)
+                    && is(&denial.verb, &access.verb)
                     && is(&denial.group, group)
                     && is(&denial.resource, resource)
             }),
@@ -153,7 +162,7 @@ impl Access {
         if denied {
             return Verdict { allowed: false, reason: String::new() };
         }
-        decide(store, user, wish)
+        decide(store, user, access)
     }
 
     /// 403 in the server's words, when the request may not be made.
@@ -166,9 +175,9 @@ impl Access {
         query: &[(String, String)],
     ) -> Result<(), ApiError> {
         let (method, path, target) = request;
-        let wish = Wish::of(method, path, target, watch, query);
-        let verdict = self.verdict(store, user, &wish);
-        if verdict.allowed { Ok(()) } else { Err(wish.refusal(user, &verdict.reason)) }
+        let access = AccessRequest::of(method, path, target, watch, query);
+        let verdict = self.verdict(store, user, &access);
+        if verdict.allowed { Ok(()) } else { Err(access.refusal(user, &verdict.reason)) }
     }
 }
 

@@ -7,10 +7,10 @@ use jiff::Timestamp;
 use serde::ser::{Serialize, SerializeMap, Serializer};
 
 use crate::error::ApiError;
-use crate::http::route::Form;
 use crate::json::{Value, json};
 use crate::kind::Kind;
 use crate::object::Object;
+use crate::route::Form;
 use crate::server::convert;
 use crate::server::read::Page;
 use crate::table::{cells, columns};

@@ -5,11 +5,11 @@ use http::{Method, header};
 
 use super::discovery::Fleeting;
 use super::{Asked, HttpState, respond};
-use crate::admission::user_info;
-use crate::authorization::{self, User, Wish};
+use crate::authorization::{self, AccessRequest, User};
 use crate::error::ApiError;
 use crate::json::{Value, json};
-use crate::server::options::WriteOptions;
+use crate::options::WriteOptions;
+use crate::server::admission::user_info;
 
 impl HttpState {
     /// Reviews of access and of oneself; they are answered and forgotten.
@@ -37,7 +37,7 @@ impl HttpState {
             };
         } else if kind == "SelfSubjectReview" {
             review["status"] = json!({"userInfo": user_info(&asked.user)});
-            let now = crate::server::meta::stamp((self.clock)());
+            let now = crate::object::stamp((self.clock)());
             review["metadata"] = json!({"creationTimestamp": now});
         } else {
             let user = if kind == "SelfSubjectAccessReview" {
@@ -45,8 +45,8 @@ impl HttpState {
             } else {
                 reviewed(&review["spec"])
             };
-            let wish = Wish::of_review(&review["spec"]);
-            let verdict = self.access.verdict(&self.server.view(), &user, &wish);
+            let access = AccessRequest::of_review(&review["spec"]);
+            let verdict = self.access.verdict(&self.server.view(), &user, &access);
             review["status"] = authorization::status(&verdict);
         }
         let attributes = review.pointer_mut("/spec/resourceAttributes");

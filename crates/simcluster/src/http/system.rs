@@ -8,9 +8,9 @@ use http::{Method, header};
 
 use super::{Asked, HttpState, discovery, respond, text};
 use crate::error::ApiError;
-use crate::http::route::{self, Form, Target};
 use crate::json::json;
 use crate::openapi;
+use crate::route::{self, Form, Target};
 
 impl HttpState {
     pub(crate) fn system(&self, target: &Target, asked: &Asked) -> Result<Response, ApiError> {

@@ -10,7 +10,6 @@ use crate::error::{ApiError, Cause};
 use crate::json::{Value, json};
 use crate::kind::Kind;
 use crate::object::{self, Key};
-use crate::server::meta;
 
 /// How long a token is good for when nobody says.
 const HOUR: i64 = 3600;
@@ -73,10 +72,10 @@ impl HttpState {
             "metadata": {
                 "name": key.name,
                 "namespace": key.namespace,
-                "creationTimestamp": meta::stamp(now),
+                "creationTimestamp": object::stamp(now),
             },
             "spec": {"audiences": audiences, "expirationSeconds": seconds, "boundObjectRef": null},
-            "status": {"token": token, "expirationTimestamp": meta::stamp(until)},
+            "status": {"token": token, "expirationTimestamp": object::stamp(until)},
         });
         Ok(respond::json(201, &answer))
     }

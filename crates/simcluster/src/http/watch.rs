@@ -12,13 +12,14 @@ use http::{HeaderValue, header};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
+use super::HttpState;
 use super::respond::{self, Include};
-use super::{HttpState, route::Form};
-use crate::conversion;
 use crate::error::ApiError;
 use crate::json::{Value, json};
 use crate::kind::Kind;
 use crate::object::{Collection, Object};
+use crate::route::Form;
+use crate::server::conversion;
 use crate::server::convert;
 use crate::server::read::{Filter, ListQuery, too_old};
 use crate::server::watch::{EventType, Shown, select};

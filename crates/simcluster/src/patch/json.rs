@@ -76,12 +76,12 @@ fn carry_out(document: &mut Value, operation: &Operation<'_>) -> Option<()> {
 }
 
 /// A place in a map or a list, whether there is something or not.
-enum Place<'a> {
+enum PointerTarget<'a> {
     Key(&'a mut crate::json::Map, String),
     Index(&'a mut Vec<Value>, String),
 }
 
-fn place<'a>(document: &'a mut Value, path: &str) -> Option<Place<'a>> {
+fn place<'a>(document: &'a mut Value, path: &str) -> Option<PointerTarget<'a>> {
     let mut parts: Vec<String> =
         path.split('/').skip(1).map(|part| part.replace("~1", "/").replace("~0", "~")).collect();
     let last = parts.pop()?;
@@ -97,8 +97,8 @@ fn place<'a>(document: &'a mut Value, path: &str) -> Option<Place<'a>> {
         };
     }
     match at {
-        Value::Object(map) => Some(Place::Key(map, last)),
-        Value::Array(list) => Some(Place::Index(list, last)),
+        Value::Object(map) => Some(PointerTarget::Key(map, last)),
+        Value::Array(list) => Some(PointerTarget::Index(list, last)),
         _ => None,
     }
 }
@@ -111,19 +111,19 @@ fn index(text: &str, length: usize) -> Option<usize> {
     (from_start <= length).then_some(from_start)
 }
 
-fn get(place: &Place<'_>) -> Option<Value> {
+fn get(place: &PointerTarget<'_>) -> Option<Value> {
     match place {
-        Place::Key(map, key) => Some(map.get(key).cloned().unwrap_or_default()),
-        Place::Index(list, at) => list.get(index(at, list.len())?).cloned(),
+        PointerTarget::Key(map, key) => Some(map.get(key).cloned().unwrap_or_default()),
+        PointerTarget::Index(list, at) => list.get(index(at, list.len())?).cloned(),
     }
 }
 
-fn set(place: &mut Place<'_>, value: Value) -> Option<()> {
+fn set(place: &mut PointerTarget<'_>, value: Value) -> Option<()> {
     match place {
-        Place::Key(map, key) => {
+        PointerTarget::Key(map, key) => {
             map.insert(key.clone(), value);
         }
-        Place::Index(list, at) => {
+        PointerTarget::Index(list, at) => {
             let at = index(at, list.len())?;
             *list.get_mut(at)? = value;
         }
@@ -131,14 +131,14 @@ fn set(place: &mut Place<'_>, value: Value) -> Option<()> {
     Some(())
 }
 
-fn add(place: Place<'_>, value: Value) -> Option<()> {
+fn add(place: PointerTarget<'_>, value: Value) -> Option<()> {
     match place {
-        Place::Key(map, key) => {
+        PointerTarget::Key(map, key) => {
             map.insert(key, value);
         }
-        Place::Index(list, at) if at == "-" => list.push(value),
+        PointerTarget::Index(list, at) if at == "-" => list.push(value),
         // One more is there afterwards, and it is that length that an index from the end counts in.
-        Place::Index(list, at) => {
+        PointerTarget::Index(list, at) => {
             let at = index(&at, list.len() + usize::from(at.starts_with('-')))?;
             (at <= list.len()).then(|| list.insert(at, value))?;
         }
@@ -146,10 +146,10 @@ fn add(place: Place<'_>, value: Value) -> Option<()> {
     Some(())
 }
 
-fn remove(place: Place<'_>) -> Option<Value> {
+fn remove(place: PointerTarget<'_>) -> Option<Value> {
     match place {
-        Place::Key(map, key) => map.remove(&key),
-        Place::Index(list, at) => {
+        PointerTarget::Key(map, key) => map.remove(&key),
+        PointerTarget::Index(list, at) => {
             let at = index(&at, list.len()).filter(|at| *at < list.len())?;
             Some(list.remove(at))
         }

@@ -3,12 +3,11 @@
 use jiff::Timestamp;
 
 use super::Inner;
-use crate::behaviour::pod;
 use crate::error::{ApiError, Cause};
 use crate::eviction::missing;
 use crate::json::Value;
-use crate::object::{self, Key, PODS};
-use crate::server::options::WriteOptions;
+use crate::object::{self, Key, PODS, pod};
+use crate::options::WriteOptions;
 use crate::server::part::Part;
 
 impl Inner {

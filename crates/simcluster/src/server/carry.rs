@@ -4,12 +4,12 @@ use jiff::Timestamp;
 
 use super::Server;
 use super::events::{EVENTS, Said, Saying};
-use crate::admission::{MUTATING, VALIDATING, names_group};
 use crate::authorization::User;
 use crate::behaviour::{View, WriteRequest};
 use crate::error::ApiError;
 use crate::object::{self, Key, PODS};
-use crate::server::options::{DeleteOptions, WriteOptions};
+use crate::options::{DeleteOptions, WriteOptions};
+use crate::server::admission::{MUTATING, VALIDATING, names_group};
 use crate::server::part::Part;
 
 impl Server {

@@ -5,8 +5,8 @@ use crate::error::ApiError;
 use crate::json::{Value, json};
 use crate::kind::Kind;
 use crate::object::{self, Key};
+use crate::options::{FieldValidation, WriteOptions};
 use crate::server::Inner;
-use crate::server::options::{FieldValidation, WriteOptions};
 use crate::server::patch::{Patch, PatchType, patched};
 use crate::types::{DecodeError, INT_OR_STRING, ListKind, Shape};
 

@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::{Inner, meta};
+use super::Inner;
 use crate::error::ApiError;
 use crate::json::{Value, json};
 use crate::kind::Kind;
+use crate::meta;
 use crate::object::{self, Key, Object};
-use crate::server::options::DeleteOptions;
+use crate::options::DeleteOptions;
 use crate::server::write::holds_namespace;
 
 /// What a delete led to.

@@ -2,13 +2,13 @@
 
 use jiff::Timestamp;
 
-use super::{Inner, meta};
+use super::Inner;
 use crate::error::ApiError;
 use crate::hash::fnv1a_of_parts;
 use crate::json::{Value, json};
 use crate::kind::Kind;
 use crate::object::{self, Collection, Key, Object};
-use crate::server::options::WriteOptions;
+use crate::options::WriteOptions;
 use crate::server::part::Part;
 
 pub(super) const EVENTS: Collection = Collection::known("", "events");
@@ -100,8 +100,8 @@ impl Said<'_> {
             "reportingComponent": self.component,
             "reportingInstance": "",
             "eventTime": null,
-            "firstTimestamp": meta::stamp(now),
-            "lastTimestamp": meta::stamp(now),
+            "firstTimestamp": object::stamp(now),
+            "lastTimestamp": object::stamp(now),
             "count": 1,
         })
     }
@@ -111,7 +111,7 @@ impl Said<'_> {
 pub fn again(old: &Value, now: Timestamp) -> Value {
     let mut again = old.clone();
     again["count"] = json!(old["count"].as_i64().unwrap_or(1) + 1);
-    again["lastTimestamp"] = json!(meta::stamp(now));
+    again["lastTimestamp"] = json!(object::stamp(now));
     again
 }
 

@@ -8,7 +8,7 @@ use crate::error::ApiError;
 use crate::eviction::{check_name, decide, missing};
 use crate::json::Value;
 use crate::object::{self, BUDGETS, Key, Object, PODS};
-use crate::server::options::{DeleteOptions, WriteOptions};
+use crate::options::{DeleteOptions, WriteOptions};
 use crate::server::part::Part;
 
 impl Inner {

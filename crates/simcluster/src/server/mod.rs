@@ -3,18 +3,18 @@
 //! A write is prepared against what is stored, admitted, and committed only if the stored object is
 //! still the one that it was prepared against: so that admission can happen outside the lock.
 
+pub mod admission;
 mod admit;
 mod bind;
 mod born;
 mod carry;
+pub mod conversion;
 pub mod convert;
 pub mod decode;
 pub mod definitions;
 pub mod delete;
 pub mod events;
 mod evict;
-pub mod meta;
-pub mod options;
 pub mod part;
 mod past;
 pub mod patch;
@@ -31,16 +31,17 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use jiff::Timestamp;
 use tokio::sync::Notify;
 
-use crate::admission::WebhookCaller;
 use crate::behaviour::WriteRequest;
-use crate::conversion::Converted;
 use crate::error::ApiError;
 use crate::json::{Value, json};
 use crate::kind::{Kind, Registry};
 use crate::object::Collection;
-use crate::server::options::{DeleteOptions, WriteOptions};
+use crate::options::{DeleteOptions, WriteOptions};
+use crate::server::admission::WebhookCaller;
+use crate::server::conversion::Converted;
 use crate::server::part::Part;
 use crate::store::{Logged, Store};
+use crate::{meta, object};
 
 /// Everything behind one lock.
 #[derive(Debug)]
@@ -195,7 +196,7 @@ impl Server {
                 hash.wrapping_mul(31).wrapping_add(u64::from(byte))
             });
             object["metadata"]["uid"] = meta::new_uid(&mut fastrand::Rng::with_seed(seed)).into();
-            object["metadata"]["creationTimestamp"] = meta::stamp(now).into();
+            object["metadata"]["creationTimestamp"] = object::stamp(now).into();
             inner.store.put(crate::object::Key::of(collection, &object), object);
         }
     }

@@ -4,14 +4,15 @@ use std::sync::Arc;
 
 use jiff::Timestamp;
 
-use super::{Inner, decode, meta};
+use super::{Inner, decode};
 use crate::body;
 use crate::error::{ApiError, Cause};
 use crate::json::{Value, json};
 use crate::kind::Kind;
+use crate::meta;
 use crate::object::{self, Key};
+use crate::options::WriteOptions;
 use crate::patch;
-use crate::server::options::WriteOptions;
 use crate::server::part::Part;
 use crate::server::write::Attempt;
 

@@ -5,13 +5,14 @@ use std::sync::Arc;
 use jiff::Timestamp;
 
 use super::write::{check_name, check_uid};
-use super::{Inner, decode, meta};
+use super::{Inner, decode};
 use crate::error::{ApiError, Cause};
 use crate::json::{Value, json};
 use crate::kind::{Kind, ScalePaths};
+use crate::meta;
 use crate::object::{self, Key};
+use crate::options::WriteOptions;
 use crate::selector::LabelSelector;
-use crate::server::options::WriteOptions;
 use crate::server::part::Part;
 use crate::server::patch::{Patch, PatchType};
 use crate::server::write::Attempt;

@@ -6,8 +6,8 @@ use crate::client::{call, cluster, raw};
 use axum::Router;
 use futures::FutureExt;
 use http_body_util::BodyExt;
-use simcluster::admission::WebhookCall;
 use simcluster::json::{Value, json};
+use simcluster::server::admission::WebhookCall;
 
 const CRDS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 const OLD: &str = "/apis/example.com/v1alpha1/namespaces/default/boats";

@@ -8,9 +8,9 @@ use axum::Router;
 use base64::Engine as _;
 use futures::FutureExt;
 use http_body_util::BodyExt;
-use simcluster::admission::WebhookCall;
 use simcluster::http::access::{ADMIN, Access, Denial};
 use simcluster::json::{Value, json};
+use simcluster::server::admission::WebhookCall;
 
 const MAPS: &str = "/api/v1/namespaces/default/configmaps";
 

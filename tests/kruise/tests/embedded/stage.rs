@@ -144,7 +144,7 @@ impl Stage {
                 pod["metadata"]["name"],
                 pod["metadata"]["labels"],
                 pod["spec"]["containers"][0]["image"],
-                simcluster::behaviour::pod::is_ready(pod),
+                simcluster::object::pod::is_ready(pod),
             ])
         })
         .collect()

@@ -4,9 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use simcluster::behaviour::pod::condition;
 use simcluster::fault::{Moment, When};
 use simcluster::json::Value;
+use simcluster::object::pod::condition;
 use simcluster::object::{Object, PODS, label, name};
 use simcluster::server::Server;
 use simulation::pods::{is_live, is_ready, removed_pod};

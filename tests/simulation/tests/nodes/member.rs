@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use simcluster::behaviour::pod::condition;
+use simcluster::object::pod::condition;
 use simcluster::object::{Object, name};
 use simulation::batches::snapshot::image;
 use simulation::pods::number;

@@ -1,7 +1,7 @@
 //! What every rollout promises, whatever befalls its Nodes.
 
-use simcluster::behaviour::pod::{condition, is_true};
 use simcluster::json::Value;
+use simcluster::object::pod::{condition, is_true};
 
 use crate::ledger::Ledger;
 use crate::member::{LAG, Member, Pod, is_bad};

@@ -120,12 +120,12 @@ fn observed_generation_follows_and_a_second_look_writes_nothing() {
 fn an_evicted_pod_is_left_out_by_name_for_two_minutes() {
     let mut disrupted = budget(&json!({"maxUnavailable": 1}));
     disrupted["status"]["disruptedPods"] =
-        json!({"web-3": pod::stamp(at(0)), "web-9": pod::stamp(at(0))});
+        json!({"web-3": object::stamp(at(0)), "web-9": object::stamp(at(0))});
     let mut store = store(4, 4, 0);
     let early = step_on(&mut store, disrupted.clone(), at(119));
     assert_eq!(status(&early)["currentHealthy"], 3);
     assert_eq!(status(&early)["disruptionsAllowed"], 0);
-    assert_eq!(status(&early)["disruptedPods"], json!({"web-3": pod::stamp(at(0))}));
+    assert_eq!(status(&early)["disruptedPods"], json!({"web-3": object::stamp(at(0))}));
     assert_eq!(early.wake, Some(at(120)));
     let late = step_on(&mut store, disrupted, at(120));
     assert_eq!(status(&late)["currentHealthy"], 4);
@@ -137,10 +137,10 @@ fn a_terminating_pod_is_neither_healthy_nor_kept_among_the_disrupted() {
     let mut store = store(4, 4, 0);
     let key = Key::new(PODS, "exch", "web-3");
     let mut going = Value::clone(store.get(&key).unwrap());
-    going["metadata"]["deletionTimestamp"] = pod::stamp(at(1)).into();
+    going["metadata"]["deletionTimestamp"] = object::stamp(at(1)).into();
     store.put(key, going);
     let mut disrupted = budget(&json!({"maxUnavailable": 1}));
-    disrupted["status"]["disruptedPods"] = json!({"web-3": pod::stamp(at(0))});
+    disrupted["status"]["disruptedPods"] = json!({"web-3": object::stamp(at(0))});
     let status = status(&step_on(&mut store, disrupted, at(1)));
     assert_eq!(status["currentHealthy"], 3);
     assert!(status.get("disruptedPods").is_none());

@@ -32,7 +32,7 @@ impl Seen {
 
 /// What there is on a node. Pods that are bound come first, then by age and name.
 #[derive(Clone, Debug, Default)]
-pub struct Place {
+pub struct NodePods {
     /// What the node is to the DaemonSet.
     pub fit: Fit,
     /// Its Pods.
@@ -53,8 +53,8 @@ pub struct Plan {
 }
 
 /// What a node needs. With surge a node may have two Pods for a while, an old one and a new one.
-pub fn keep(node: &str, place: &Place, surges: bool, now: Timestamp, plan: &mut Plan) {
-    let Place { fit, pods } = place;
+pub fn keep(node: &str, place: &NodePods, surges: bool, now: Timestamp, plan: &mut Plan) {
+    let NodePods { fit, pods } = place;
     if fit.runs && pods.is_empty() {
         plan.create.push(node.to_owned());
         return;
@@ -110,7 +110,7 @@ pub(super) mod tests {
 
     /// Pods from words: `r` ready, `u` unready, `t` terminating, `f` failed, `s` succeeded; a
     /// capital letter is of the template of today. Named `{node}{index}`.
-    pub(crate) fn place(node: &str, runs: bool, keeps: bool, words: &str) -> Place {
+    pub(crate) fn place(node: &str, runs: bool, keeps: bool, words: &str) -> NodePods {
         let pod = |(i, c): (usize, char)| {
             let kind = c.to_ascii_lowercase();
             Seen {
@@ -123,7 +123,7 @@ pub(super) mod tests {
                 succeeded: kind == 's',
             }
         };
-        Place { fit: Fit { runs, keeps }, pods: words.chars().enumerate().map(pod).collect() }
+        NodePods { fit: Fit { runs, keeps }, pods: words.chars().enumerate().map(pod).collect() }
     }
 
     #[track_caller]

@@ -14,10 +14,10 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 
 use self::backoff::Backoff;
-use self::keep::{Place, Plan};
+use self::keep::{NodePods, Plan};
 use self::writer::{CONTROL, Writer};
-use super::{Behaviour, Change, Refusal, Step, View, WriteRequest, pod};
-use crate::object::{self, DAEMONSETS, Key, NODES, Object};
+use super::{Behaviour, Change, Refusal, Step, View, WriteRequest};
+use crate::object::{self, DAEMONSETS, Key, NODES, Object, pod};
 
 const KIND: &str = "DaemonSet";
 /// The annotation that counts the templates that a DaemonSet has had; kept by the server.
@@ -68,7 +68,10 @@ impl Behaviour for DaemonSets {
 }
 
 /// The places of nodes that there are.
-pub fn of_nodes(nodes: &[Object], places: &BTreeMap<String, Place>) -> BTreeMap<String, Place> {
+pub fn of_nodes(
+    nodes: &[Object],
+    places: &BTreeMap<String, NodePods>,
+) -> BTreeMap<String, NodePods> {
     nodes
         .iter()
         .filter_map(|node| places.get_key_value(object::name(node)))

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 
-use super::keep::{Place, Plan, Seen};
+use super::keep::{NodePods, Plan, Seen};
 use super::writer::Bounds;
 
 /// The one Pod of today's template and the one of another, of those that are not on their way out.
 /// `None` when there are more of either.
-pub fn pair(place: &Place) -> Option<(Option<&Seen>, Option<&Seen>)> {
+pub fn pair(place: &NodePods) -> Option<(Option<&Seen>, Option<&Seen>)> {
     let one = |updated: bool| {
         let mut all = place.pods.iter().filter(|pod| !pod.terminating && pod.updated == updated);
         let first = all.next();
@@ -20,7 +20,7 @@ pub fn pair(place: &Place) -> Option<(Option<&Seen>, Option<&Seen>)> {
 
 /// What the rolling update does next within its bounds. `down_counts` as in [`replace`].
 pub fn next(
-    places: &BTreeMap<String, Place>,
+    places: &BTreeMap<String, NodePods>,
     bounds: Bounds,
     down_counts: bool,
     now: Timestamp,
@@ -34,7 +34,7 @@ pub fn next(
 /// Deletes old Pods, as long as no more than `most` nodes are without an available one. Those that
 /// are not available go in any case; `down_counts` says whether they count among the `most`.
 pub fn replace(
-    places: &BTreeMap<String, Place>,
+    places: &BTreeMap<String, NodePods>,
     most: usize,
     down_counts: bool,
     now: Timestamp,
@@ -61,7 +61,7 @@ pub fn replace(
 /// the second is available. Nodes whose old Pod is not available get one in any case. On nodes that
 /// are to have none any more, old Pods go when enough others are available.
 pub fn surge(
-    places: &BTreeMap<String, Place>,
+    places: &BTreeMap<String, NodePods>,
     most: usize,
     desired: usize,
     now: Timestamp,
@@ -98,7 +98,7 @@ mod tests {
     use super::super::keep::tests::place;
     use super::*;
 
-    fn places(words: &str) -> BTreeMap<String, Place> {
+    fn places(words: &str) -> BTreeMap<String, NodePods> {
         let nodes = words.split(' ').zip(["a", "b", "c", "d"]);
         nodes
             .map(|(words, node)| {

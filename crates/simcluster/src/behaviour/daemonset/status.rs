@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 
-use super::keep::Place;
+use super::keep::NodePods;
 use crate::json::{Map, Value};
 use crate::object;
 
 /// Counts the nodes that there are.
-pub fn of(set: &Value, places: &BTreeMap<String, Place>, now: Timestamp) -> Value {
+pub fn of(set: &Value, places: &BTreeMap<String, NodePods>, now: Timestamp) -> Value {
     let (mut desired, mut current, mut astray) = (0, 0, 0);
     let (mut ready, mut available, mut updated) = (0, 0, 0);
     for place in places.values() {

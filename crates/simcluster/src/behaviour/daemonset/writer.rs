@@ -8,15 +8,15 @@ use jiff::Timestamp;
 use super::backoff::Backoff;
 use super::fit::fit;
 use super::history::{self, Current};
-use super::keep::{Place, Plan};
+use super::keep::{NodePods, Plan};
 use super::{KIND, keep, pods};
-use crate::behaviour::pod::Matters;
 use crate::behaviour::pod_control::PodControl;
 use crate::behaviour::share::scaled;
 use crate::behaviour::statefulset::revision;
-use crate::behaviour::{Change, Step, View, WriteRequest, own, pod};
+use crate::behaviour::{Change, Step, View, WriteRequest, own};
 use crate::json::Value;
-use crate::object::{self, CONTROLLER_REVISIONS, Collection, Key, NODES, Object, PODS};
+use crate::object::pod::Matters;
+use crate::object::{self, CONTROLLER_REVISIONS, Collection, Key, NODES, Object, PODS, pod};
 
 /// Who makes and deletes the Pods, and speaks.
 pub const CONTROL: PodControl = PodControl { component: "daemonset-controller", kind: KIND };
@@ -143,7 +143,7 @@ impl<'a> Writer<'a> {
 
     /// The bounds of its rolling update. Percentages are rounded up; if both come to nothing, one
     /// Pod may be unavailable.
-    pub fn bounds(&self, places: &BTreeMap<String, Place>) -> Bounds {
+    pub fn bounds(&self, places: &BTreeMap<String, NodePods>) -> Bounds {
         let desired = places.values().filter(|place| place.fit.runs).count();
         let whole = i64::try_from(desired).unwrap_or(i64::MAX);
         let count =
@@ -154,10 +154,11 @@ impl<'a> Writer<'a> {
     }
 
     /// Every node, and every name of a node that Pods are still for.
-    pub fn places(&self, nodes: &[Object], hash: &str) -> BTreeMap<String, Place> {
-        let mut out: BTreeMap<String, Place> = BTreeMap::new();
+    pub fn places(&self, nodes: &[Object], hash: &str) -> BTreeMap<String, NodePods> {
+        let mut out: BTreeMap<String, NodePods> = BTreeMap::new();
         for node in nodes {
-            let place = Place { fit: fit(&self.set["spec"]["template"], node), pods: Vec::new() };
+            let place =
+                NodePods { fit: fit(&self.set["spec"]["template"], node), pods: Vec::new() };
             out.insert(object::name(node).to_owned(), place);
         }
         let gone = |pod: &Object| object::is_terminating(pod) && pod::has_ended(pod);
@@ -172,7 +173,7 @@ impl<'a> Writer<'a> {
 
     /// What is missing on these nodes and what is too many, and what has come to an end. With surge
     /// a node may have two Pods for a while.
-    pub fn keep(&mut self, places: &BTreeMap<String, Place>, backoff: &Backoff) -> Plan {
+    pub fn keep(&mut self, places: &BTreeMap<String, NodePods>, backoff: &Backoff) -> Plan {
         let surges = scaled(&self.rolling["maxSurge"], 1, true) > 0;
         let mut plan = Plan::default();
         for (name, place) in places {
@@ -217,7 +218,7 @@ impl<'a> Writer<'a> {
     }
 
     /// Pods that wait for a node that is gone: nobody else clears them away.
-    fn unbound_without_node(&self, places: &BTreeMap<String, Place>) -> Vec<String> {
+    fn unbound_without_node(&self, places: &BTreeMap<String, NodePods>) -> Vec<String> {
         let lost = self.pods.iter().filter(|pod| {
             !pod["spec"]["nodeName"].is_string()
                 && pods::node(pod).is_some_and(|node| !places.contains_key(node))
@@ -269,7 +270,7 @@ impl<'a> Writer<'a> {
     }
 
     /// The end of the look: it is taken again when the next of these Pods becomes available.
-    pub fn done(self, places: &BTreeMap<String, Place>) -> Step {
+    pub fn done(self, places: &BTreeMap<String, NodePods>) -> Step {
         let seen = places.values().flat_map(|place| &place.pods);
         let soon = seen.filter_map(|pod| pod.available_at).filter(|at| *at > self.now).min();
         Step { writes: self.writes, wake: soon.into_iter().chain(self.wake).min() }

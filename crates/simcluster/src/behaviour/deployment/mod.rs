@@ -13,9 +13,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use jiff::Timestamp;
 
 use self::bounds::Bounds;
-use super::{Behaviour, Change, Refusal, Step, Verb, View, WriteRequest, own, pod};
+use super::{Behaviour, Change, Refusal, Step, Verb, View, WriteRequest, own};
 use crate::json::Value;
-use crate::object::{self, DEPLOYMENTS, Key, Object, PODS, REPLICASETS};
+use crate::object::{self, DEPLOYMENTS, Key, Object, PODS, REPLICASETS, pod};
 
 const COMPONENT: &str = "deployment-controller";
 const KIND: &str = "Deployment";

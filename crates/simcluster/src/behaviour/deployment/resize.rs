@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use super::sizes::{Resize, Size};
 use super::{Reconcile, sets, sizes, status};
-use crate::behaviour::{WriteRequest, pod};
+use crate::behaviour::WriteRequest;
 use crate::json::Value;
-use crate::object::{self, Key, Object, PODS, REPLICASETS};
+use crate::object::{self, Key, Object, PODS, REPLICASETS, pod};
 
 impl Reconcile<'_> {
     /// Whether an active set got its size when another number of Pods was wanted.

@@ -3,9 +3,8 @@
 use jiff::{SignedDuration, Timestamp};
 
 use super::bounds::Bounds;
-use crate::behaviour::pod;
 use crate::json::{Map, Value, json};
-use crate::object::{self, Object};
+use crate::object::{self, Object, pod};
 
 /// `progressDeadlineSeconds` of a Deployment that may take for ever.
 const NO_DEADLINE: i64 = i32::MAX as i64;
@@ -19,7 +18,7 @@ pub fn deadline(deployment: &Value) -> Option<i64> {
 
 /// A condition as it begins.
 pub fn condition(type_: &str, status: &str, reason: &str, message: &str, now: Timestamp) -> Value {
-    let at = pod::stamp(now);
+    let at = object::stamp(now);
     json!({
         "type": type_, "status": status, "lastUpdateTime": at, "lastTransitionTime": at,
         "reason": reason, "message": message,

@@ -12,8 +12,8 @@ use jiff::Timestamp;
 use self::graph::{Graph, owners, references};
 use super::{Behaviour, Change, Step, View, WriteRequest};
 use crate::json::Value;
+use crate::meta;
 use crate::object::{self, Collection, Key, Object};
-use crate::server::meta;
 
 const ORPHAN: &str = "orphan";
 const FOREGROUND: &str = "foregroundDeletion";

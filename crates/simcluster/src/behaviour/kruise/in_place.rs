@@ -8,12 +8,12 @@ use std::collections::BTreeSet;
 use jiff::Timestamp;
 
 use super::lifecycle;
+use crate::behaviour::WriteRequest;
 use crate::behaviour::kubelet::status;
-use crate::behaviour::statefulset::replica::REVISION_LABEL;
 use crate::behaviour::statefulset::revision;
-use crate::behaviour::{WriteRequest, pod};
 use crate::json::{Text, Value, json};
-use crate::object::{self, Key, Object, PODS};
+use crate::object::pod::REVISION_LABEL;
+use crate::object::{self, Key, Object, PODS, pod};
 
 /// The readiness gate, and the condition behind it.
 pub const GATE: &str = "InPlaceUpdateReady";
@@ -101,10 +101,10 @@ pub fn update(pod: &Object, old: &Value, new: &Value, now: Timestamp) -> Option<
     let revision = object::label(new, REVISION_LABEL).unwrap_or_else(|| object::name(new));
     mark(&mut object, revision);
     let state = json!({
-        "revision": revision, "updateTimestamp": pod::stamp(now),
+        "revision": revision, "updateTimestamp": object::stamp(now),
         "lastContainerStatuses": last_statuses(&object, &replaced),
         "updateImages": !replaced.is_empty(),
-        "containerBatchesRecord": [{"timestamp": pod::stamp(now), "containers": replaced}],
+        "containerBatchesRecord": [{"timestamp": object::stamp(now), "containers": replaced}],
     });
     object["metadata"]["annotations"][STATE] = state.to_string().into();
     if !lifecycle::state(pod).is_empty() {

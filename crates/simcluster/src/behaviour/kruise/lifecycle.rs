@@ -2,7 +2,6 @@
 
 use jiff::Timestamp;
 
-use crate::behaviour::pod;
 use crate::json::{Value, json};
 use crate::object;
 
@@ -31,7 +30,8 @@ pub fn counts(pod: &Value) -> bool {
 /// Puts an object that is about to be written into a state.
 pub fn set(object: &mut Value, state: &str, now: Timestamp) {
     let metadata = &mut object["metadata"];
-    for (map, key, value) in [("labels", STATE, state), ("annotations", SINCE, &pod::stamp(now))] {
+    for (map, key, value) in [("labels", STATE, state), ("annotations", SINCE, &object::stamp(now))]
+    {
         if !metadata[map].is_object() {
             metadata[map] = json!({});
         }

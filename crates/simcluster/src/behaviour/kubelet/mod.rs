@@ -10,9 +10,9 @@ use jiff::{SignedDuration, Timestamp};
 
 use self::script::{Script, Scripts};
 use self::status::Containers;
-use super::{Behaviour, Change, Step, View, WriteRequest, node, pod};
+use super::{Behaviour, Change, Step, View, WriteRequest, node};
 use crate::json::{Value, json};
-use crate::object::{self, Key, NODES, Object, PODS};
+use crate::object::{self, Key, NODES, Object, PODS, pod};
 
 const COMPONENT: &str = "kubelet";
 /// How long a pull takes to fail.
@@ -170,7 +170,7 @@ impl Reconcile<'_> {
         let ip = address(self.pod);
         self.write(|object, now| {
             object["status"]["phase"] = "Pending".into();
-            object["status"]["startTime"] = pod::stamp(now).into();
+            object["status"]["startTime"] = object::stamp(now).into();
             if let Some(host) = host {
                 object["status"]["hostIPs"] = json!([{"ip": host}]);
                 object["status"]["hostIP"] = host;

@@ -2,8 +2,8 @@
 
 use jiff::Timestamp;
 
-use crate::behaviour::pod;
 use crate::json::{Value, json};
+use crate::object::{self, pod};
 
 /// What our own "not ready" says, so that one set by somebody else can be told from it.
 pub const NOT_READY: &str = "ContainersNotReady";
@@ -61,7 +61,7 @@ fn container(
         Containers::Waiting(reason, message) => {
             json!({"waiting": {"reason": reason, "message": message}})
         }
-        Containers::Running(since) => json!({"running": {"startedAt": pod::stamp(*since)}}),
+        Containers::Running(since) => json!({"running": {"startedAt": object::stamp(*since)}}),
         Containers::Ended(code, at) => terminated(*code, *at),
     };
     let id = match (running, old) {
@@ -78,7 +78,7 @@ fn container(
 fn terminated(code: i64, at: Timestamp) -> Value {
     json!({"terminated": {
         "exitCode": code, "reason": if code == 0 { "Completed" } else { "Error" },
-        "startedAt": null, "finishedAt": pod::stamp(at),
+        "startedAt": null, "finishedAt": object::stamp(at),
     }})
 }
 

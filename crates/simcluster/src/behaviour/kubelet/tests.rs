@@ -92,7 +92,7 @@ impl Lab {
     }
 
     fn delete(&mut self, grace: i64) {
-        let at = pod::stamp(self.now);
+        let at = object::stamp(self.now);
         self.edit(&key(), |pod| {
             pod["metadata"]["deletionTimestamp"] = at.into();
             pod["metadata"]["deletionGracePeriodSeconds"] = grace.into();

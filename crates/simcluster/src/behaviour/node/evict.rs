@@ -4,9 +4,9 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::{event, update};
 use crate::behaviour::scheduler::toleration;
-use crate::behaviour::{Step, WriteRequest, pod};
+use crate::behaviour::{Step, WriteRequest};
 use crate::json::Value;
-use crate::object::{self, Key, Object};
+use crate::object::{self, Key, Object, pod};
 
 /// The taint by which somebody promises that a node is off.
 pub(super) const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service";

@@ -5,9 +5,9 @@ use jiff::Timestamp;
 use super::{UNREACHABLE, event, update};
 use crate::behaviour::kubelet::status;
 use crate::behaviour::scheduler::taints;
-use crate::behaviour::{Step, View, WriteRequest, pod};
+use crate::behaviour::{Step, View, WriteRequest};
 use crate::json::{Value, json};
-use crate::object::{Key, Object, PODS};
+use crate::object::{self, Key, Object, PODS, pod};
 
 const NODE_NOT_READY: &str = "NodeNotReady";
 
@@ -110,12 +110,12 @@ fn set_ready(
     }
     let mut after = json!({
         "type": "Ready", "status": status, "reason": reason, "message": message,
-        "lastTransitionTime": pod::stamp(now),
+        "lastTransitionTime": object::stamp(now),
     });
     after["lastHeartbeatTime"] = match &before["lastHeartbeatTime"] {
         // What a silent node said last stays.
         said @ Value::String(_) if status == "Unknown" => said.clone(),
-        _ => pod::stamp(now).into(),
+        _ => object::stamp(now).into(),
     };
     pod::put_condition(node, after);
     true

@@ -141,8 +141,8 @@ fn event(key: &Key, type_: &'static str, reason: &'static str, message: String) 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::behaviour::pod;
     use crate::json::json;
+    use crate::object::pod;
     use crate::store::Store;
 
     fn at(seconds: i64) -> Timestamp {
@@ -196,7 +196,7 @@ mod tests {
                     }
                     WriteRequest::Delete { key, .. } => {
                         let mut going = Value::clone(self.0.get(&key).unwrap());
-                        going["metadata"]["deletionTimestamp"] = pod::stamp(at(seconds)).into();
+                        going["metadata"]["deletionTimestamp"] = object::stamp(at(seconds)).into();
                         self.0.put(key, going);
                     }
                     _ => {}
@@ -255,7 +255,7 @@ mod tests {
         let mut lab = Lab::new(Some(300));
         lose(&mut lab);
         let mut going = Value::clone(lab.pod());
-        going["metadata"]["deletionTimestamp"] = pod::stamp(at(60)).into();
+        going["metadata"]["deletionTimestamp"] = object::stamp(at(60)).into();
         going["metadata"]["generation"] = 2.into();
         lab.0.put(pod_key(), going);
         lab.step(&pod_key(), 350);

@@ -10,9 +10,9 @@ use jiff::Timestamp;
 
 use super::pod_control::PodControl;
 use super::select::Selector;
-use super::{Behaviour, Change, Refusal, Step, View, WriteRequest, own, pod};
+use super::{Behaviour, Change, Refusal, Step, View, WriteRequest, own};
 use crate::json::Value;
-use crate::object::{self, Key, Object, PODS, REPLICASETS};
+use crate::object::{self, Key, Object, PODS, REPLICASETS, pod};
 
 const COMPONENT: &str = "replicaset-controller";
 const KIND: &str = "ReplicaSet";

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 
-use crate::behaviour::pod_facts::PodFacts;
 use crate::object::Object;
+use crate::object::pod_facts::PodFacts;
 
 /// Puts the Pods that go first in front. `crowd` says how many active Pods of the same controller
 /// are on each node.
@@ -63,8 +63,8 @@ impl Ages {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::behaviour::pod_facts::COST;
     use crate::json::{Value, json};
+    use crate::object::pod_facts::COST;
 
     fn pod(edit: impl FnOnce(&mut Value)) -> Value {
         let mut pod = json!({

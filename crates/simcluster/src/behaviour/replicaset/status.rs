@@ -2,7 +2,6 @@
 
 use jiff::Timestamp;
 
-use crate::behaviour::pod;
 use crate::json::{Map, Text, Value, json};
 use crate::object::{self, Object};
 
@@ -55,7 +54,7 @@ pub fn of(
             let few = (pods.len() as u64) < wanted;
             conditions.push(json!({
                 "type": "ReplicaFailure", "status": "True",
-                "lastTransitionTime": pod::stamp(now),
+                "lastTransitionTime": object::stamp(now),
                 "reason": if few { "FailedCreate" } else { "FailedDelete" },
                 "message": message,
             }));

@@ -18,9 +18,9 @@ use self::seen::{Counts, Seen};
 use self::sync::Act;
 use self::want::Want;
 use self::writer::Writer;
-use super::{Behaviour, Change, Refusal, Step, View, WriteRequest, pod};
+use super::{Behaviour, Change, Refusal, Step, View, WriteRequest};
 use crate::json::json;
-use crate::object::{self, Key, STATEFULSETS};
+use crate::object::{self, Key, STATEFULSETS, pod};
 
 /// The controller of native StatefulSets, as it behaves in Kubernetes 1.36 with its default gates.
 #[derive(Debug, Default)]

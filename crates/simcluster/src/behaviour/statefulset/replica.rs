@@ -2,12 +2,9 @@
 
 use super::revision;
 use super::want::Want;
-use crate::behaviour::pod;
 use crate::json::{Value, json};
-use crate::object;
-
-/// The label that says which revision a Pod was made from: the revision's whole name.
-pub const REVISION_LABEL: &str = "controller-revision-hash";
+use crate::object::pod::REVISION_LABEL;
+use crate::object::{self, pod};
 
 /// The ordinal of a Pod of a set, `None` when the name is not `SET-NUMBER`.
 pub fn ordinal(set_name: &str, pod_name: &str) -> Option<i64> {

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 
 use super::revisions::Revisions;
 use super::{replica, revision};
-use crate::behaviour::pod::Matters;
 use crate::behaviour::select::Selector;
 use crate::behaviour::{Change, Refusal, Verb, View, WriteRequest, own, select};
 use crate::json::{Value, json};
+use crate::object::pod::Matters;
 use crate::object::{
     self, CLAIMS, CONTROLLER_REVISIONS, Collection, Key, Object, PODS, STATEFULSETS,
 };

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::builtin::causes::{Causes, list, text};
-use crate::builtin::names;
+use crate::causes::{Causes, list, text};
 use crate::json::{Value, json};
+use crate::names;
 use crate::types::Quantity;
 
 const PORT_RANGE: &str = "must be between 1 and 65535, inclusive";

@@ -1,6 +1,6 @@
 //! What may be changed on an existing Pod.
 
-use crate::builtin::causes::{Causes, list, text};
+use crate::causes::{Causes, list, text};
 use crate::json::{Value, json};
 
 const ALLOWED: &str = "pod updates may not change fields other than `spec.containers[*].image`,\

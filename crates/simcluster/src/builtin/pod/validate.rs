@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use super::container;
-use crate::builtin::causes::{Causes, list, text, texts};
-use crate::builtin::{meta, names};
+use crate::builtin::meta;
+use crate::causes::{Causes, list, text, texts};
 use crate::json::Value;
+use crate::names;
 
 /// A Pod template; `path` names it (`spec.template`). `claims` are volumes that come from elsewhere,
 /// as the claim templates of a StatefulSet do.

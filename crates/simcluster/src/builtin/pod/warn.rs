@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::builtin::causes::{list, text};
+use crate::causes::{list, text};
 use crate::json::Value;
 
 /// What is worth a warning in a Pod's spec; `path` names it.

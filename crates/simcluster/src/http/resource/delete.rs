@@ -3,13 +3,13 @@
 use axum::response::Response;
 
 use super::Call;
-use crate::admission::Subject;
 use crate::error::ApiError;
 use crate::http::{respond, typed};
 use crate::json::{Value, json};
 use crate::object::Key;
+use crate::options::DeleteOptions;
+use crate::server::admission::Subject;
 use crate::server::delete::Deleted;
-use crate::server::options::DeleteOptions;
 
 impl Call<'_> {
     fn delete_options(&self) -> Result<DeleteOptions, ApiError> {

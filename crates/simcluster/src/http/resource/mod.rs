@@ -11,14 +11,14 @@ use axum::response::Response;
 use http::{Method, header};
 
 use super::respond::{self, Include};
-use super::route::{self, Form, Resource};
 use super::{Asked, HttpState, discovery};
 use crate::error::ApiError;
 use crate::json::Value;
 use crate::kind::Kind;
 use crate::object::{Key, Object};
+use crate::options::WriteOptions;
+use crate::route::{self, Form, Resource};
 use crate::server::convert;
-use crate::server::options::WriteOptions;
 use crate::server::part::Part;
 use crate::server::read::ListQuery;
 use crate::server::write::Outcome;

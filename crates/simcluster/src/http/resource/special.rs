@@ -4,20 +4,20 @@ use axum::response::Response;
 use http::Method;
 
 use super::Call;
-use crate::admission::Subject;
 use crate::error::ApiError;
 use crate::eviction;
 use crate::http::respond;
-use crate::http::route::Form;
-use crate::http::route::Resource;
 use crate::http::typed;
 use crate::http::{Asked, HttpState};
 use crate::kind::Kind;
+use crate::meta;
 use crate::object::{self, Key, PODS};
-use crate::server::options::DeleteOptions;
-use crate::server::options::WriteOptions;
+use crate::options::DeleteOptions;
+use crate::options::WriteOptions;
+use crate::route::{Form, Resource};
+use crate::server::admission::Subject;
+use crate::server::decode;
 use crate::server::scale::{self, How};
-use crate::server::{decode, meta};
 
 impl Call<'_> {
     pub(super) async fn scale(&self, name: &str) -> Result<Response, ApiError> {

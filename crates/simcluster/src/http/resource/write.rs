@@ -8,7 +8,7 @@ use crate::error::ApiError;
 use crate::http::typed;
 use crate::json::Value;
 use crate::kind::Kind;
-use crate::server::options::WriteOptions;
+use crate::options::WriteOptions;
 use crate::server::part::Part;
 use crate::server::patch::{Patch, PatchType};
 use crate::server::write::Attempt;

@@ -9,14 +9,15 @@ use jiff::Timestamp;
 use crate::json::{Value, json};
 
 pub(super) use self::prepare::{check_name, check_uid};
-use super::{Inner, born, convert, meta};
+use super::{Inner, born, convert};
 use crate::apply::{self, Writer};
 use crate::builtin;
 use crate::conform;
 use crate::error::ApiError;
 use crate::kind::Kind;
+use crate::meta;
 use crate::object::{self, BUDGETS, CLAIMS, Key, Object, PODS};
-use crate::server::options::WriteOptions;
+use crate::options::WriteOptions;
 use crate::server::part::{Part, only_part};
 
 /// A write on its way: what will be stored if nothing objects.

@@ -8,10 +8,11 @@ use super::Attempt;
 use crate::error::{ApiError, Cause};
 use crate::json::{Value, json};
 use crate::kind::Kind;
+use crate::meta;
 use crate::object::{self, CRDS, Key, NAMESPACES};
-use crate::server::options::WriteOptions;
+use crate::options::WriteOptions;
+use crate::server::Inner;
 use crate::server::part::Part;
-use crate::server::{Inner, meta};
 
 impl Inner {
     /// A new object with its metadata, in a namespace that takes new content.

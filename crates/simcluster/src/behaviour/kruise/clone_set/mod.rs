@@ -15,10 +15,10 @@ use jiff::Timestamp;
 
 use self::sizes::{Bounds, Group, Sizes};
 use super::{CLONESETS, MANAGER, in_place, lifecycle};
-use crate::behaviour::statefulset::replica::REVISION_LABEL;
 use crate::behaviour::statefulset::revisions::Revisions;
 use crate::behaviour::{Behaviour, Change, Refusal, Step, Verb, View, WriteRequest, own};
 use crate::json::Value;
+use crate::object::pod::REVISION_LABEL;
 use crate::object::{self, CONTROLLER_REVISIONS, Key, Object, PODS};
 
 const COMPONENT: &str = "cloneset-controller";

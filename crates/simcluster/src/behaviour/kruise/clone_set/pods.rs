@@ -6,11 +6,11 @@ use jiff::Timestamp;
 
 use super::{INSTANCE, KIND};
 use crate::behaviour::kruise::{in_place, lifecycle};
+use crate::behaviour::own;
 use crate::behaviour::statefulset::revision;
-use crate::behaviour::{own, pod};
 use crate::json::Value;
-use crate::object;
-use crate::server::meta::random_suffix;
+use crate::meta::random_suffix;
+use crate::object::{self, pod};
 
 /// Letters after the set's name that no Pod has.
 pub fn new_id(taken: &mut BTreeSet<String>, rng: &mut fastrand::Rng) -> String {

@@ -4,8 +4,8 @@ use super::sizes::Sizes;
 use super::{MARK, Reconcile, Seen, order};
 use crate::behaviour::WriteRequest;
 use crate::behaviour::kruise::in_place;
-use crate::behaviour::statefulset::replica::REVISION_LABEL;
 use crate::json::Value;
+use crate::object::pod::REVISION_LABEL;
 use crate::object::{self, Key, PODS};
 
 impl Reconcile<'_> {

@@ -10,7 +10,7 @@ use super::conversion::{PARTITIONED_SCALING, V1ALPHA1};
 use super::{ADVANCED_DAEMONSETS, in_place};
 use crate::behaviour::daemonset::backoff::Backoff;
 use crate::behaviour::daemonset::history::HASH;
-use crate::behaviour::daemonset::keep::{Place, Plan};
+use crate::behaviour::daemonset::keep::{NodePods, Plan};
 use crate::behaviour::daemonset::writer::{self, CONTROL, Writer};
 use crate::behaviour::daemonset::{self, BURST, status};
 use crate::behaviour::share::scaled;
@@ -116,7 +116,7 @@ impl Reconcile<'_> {
 
     fn act(
         &mut self,
-        places: &BTreeMap<String, Place>,
+        places: &BTreeMap<String, NodePods>,
         backoff: &Backoff,
         rng: &mut fastrand::Rng,
     ) {
@@ -156,7 +156,7 @@ impl Reconcile<'_> {
     }
 
     /// The next step of the rolling update. What can be updated in place is not deleted.
-    fn roll(&mut self, places: &BTreeMap<String, Place>, partition: &Value) -> Plan {
+    fn roll(&mut self, places: &BTreeMap<String, NodePods>, partition: &Value) -> Plan {
         let selector = &self.writer.rolling["selector"];
         let selects = |name: &str| {
             let node = self.nodes.iter().find(|node| object::name(node) == name);
@@ -197,7 +197,7 @@ impl Reconcile<'_> {
 
     /// The generation is noted when the nodes have what they need, so not in a look that makes Pods
     /// or clears some away.
-    fn write_status(&mut self, places: &BTreeMap<String, Place>, kept: bool) {
+    fn write_status(&mut self, places: &BTreeMap<String, NodePods>, kept: bool) {
         let mut status = status::of(self.writer.set, places, self.writer.now);
         let alpha = self.writer.set["apiVersion"] == V1ALPHA1;
         status[if alpha { "daemonSetHash" } else { "updateRevision" }] = self.hash.clone().into();

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::behaviour::daemonset::keep::Place;
+use crate::behaviour::daemonset::keep::NodePods;
 use crate::behaviour::daemonset::roll::pair;
 use crate::behaviour::share::scaled;
 use crate::json::Value;
@@ -11,10 +11,10 @@ use crate::json::Value;
 /// all come first, then the last ones by name. A percentage of the partition is rounded down. Where
 /// there is a selector, an old Pod is left alone on any node that it does not select.
 pub fn chosen(
-    places: &BTreeMap<String, Place>,
+    places: &BTreeMap<String, NodePods>,
     partition: &Value,
     selected: Option<&dyn Fn(&str) -> bool>,
-) -> BTreeMap<String, Place> {
+) -> BTreeMap<String, NodePods> {
     let total = i64::try_from(places.len()).unwrap_or(i64::MAX);
     let free = usize::try_from(total - scaled(partition, total, false)).unwrap_or(0);
     let (mut updated, mut empty, mut rest) = (Vec::new(), Vec::new(), Vec::new());
@@ -37,7 +37,7 @@ pub fn chosen(
 
 /// How many Pods may be made at once where they are made step by step, as the partition is lowered:
 /// the others stay without one.
-pub fn makes(places: &BTreeMap<String, Place>, partition: &Value) -> usize {
+pub fn makes(places: &BTreeMap<String, NodePods>, partition: &Value) -> usize {
     let desired = places.values().filter(|place| place.fit.runs).count();
     let total = i64::try_from(desired).unwrap_or(i64::MAX);
     let partition = usize::try_from(scaled(partition, total, false)).unwrap_or(0).min(desired);
@@ -53,13 +53,13 @@ mod tests {
     use crate::json::json;
 
     /// Nodes a, b, c … from words: `o` an old Pod, `N` a new one, `-` none, `t` one on its way out.
-    fn places(words: &str) -> BTreeMap<String, Place> {
+    fn places(words: &str) -> BTreeMap<String, NodePods> {
         let place = |(word, node): (char, char)| {
             let name = format!("{node}0");
             let seen =
                 Seen { name, updated: word == 'N', terminating: word == 't', ..Seen::default() };
             let pods = if word == '-' { Vec::new() } else { vec![seen] };
-            (node.to_string(), Place { fit: Fit { runs: true, keeps: true }, pods })
+            (node.to_string(), NodePods { fit: Fit { runs: true, keeps: true }, pods })
         };
         words.chars().zip('a'..).map(place).collect()
     }

@@ -12,7 +12,7 @@ use self::status::Numbers;
 use super::clone_set::MARK;
 use super::{ADVANCED_STATEFULSETS, in_place, lifecycle};
 use crate::behaviour::share::scaled;
-use crate::behaviour::statefulset::replica::{Hold, REVISION_LABEL};
+use crate::behaviour::statefulset::replica::Hold;
 use crate::behaviour::statefulset::revisions::Revisions;
 use crate::behaviour::statefulset::seen::{self, Seen};
 use crate::behaviour::statefulset::sync::{self, Act};
@@ -20,6 +20,7 @@ use crate::behaviour::statefulset::want::Want;
 use crate::behaviour::statefulset::writer::{self, Writer};
 use crate::behaviour::{Behaviour, Change, Refusal, Step, View, WriteRequest};
 use crate::json::Value;
+use crate::object::pod::REVISION_LABEL;
 use crate::object::{self, Key, Object};
 
 /// The controller of Advanced StatefulSets.

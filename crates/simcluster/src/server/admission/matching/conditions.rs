@@ -8,8 +8,8 @@ use kube_cel::KubeCelExt;
 use kube_cel::cel::objects::Key;
 use kube_cel::cel::{Context, Program, Value as Cel};
 
-use crate::admission::Subject;
 use crate::json::{Value, json};
+use crate::server::admission::Subject;
 
 /// Whether all conditions hold. One that is false keeps the webhook out of it. Where none is, and one cannot
 /// be told, the failure policy decides; the real server refuses the write then, and here the webhook is asked.

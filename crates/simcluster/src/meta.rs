@@ -7,11 +7,6 @@ use crate::json::{Text, Value, json};
 use crate::kind::Kind;
 use crate::object;
 
-/// A time as the server prints it: whole seconds.
-pub fn stamp(now: Timestamp) -> String {
-    Timestamp::from_second(now.as_second()).unwrap_or(now).to_string()
-}
-
 /// A UUID of version 4 from a seeded generator.
 pub fn new_uid(rng: &mut fastrand::Rng) -> String {
     let bits = (rng.u128(..) & !(0xf << 76) & !(0x3 << 62)) | (0x4 << 76) | (0x2 << 62);
@@ -66,7 +61,7 @@ pub fn born(kind: &Kind, object: &mut Value, rng: &mut fastrand::Rng, now: Times
         meta.remove(gone);
     }
     meta.insert("uid".to_owned(), json!(uid));
-    meta.insert("creationTimestamp".to_owned(), json!(stamp(now)));
+    meta.insert("creationTimestamp".to_owned(), json!(object::stamp(now)));
     if kind.counts_generations() {
         meta.insert("generation".to_owned(), json!(1));
     }

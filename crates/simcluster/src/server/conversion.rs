@@ -6,13 +6,14 @@
 
 use std::time::Duration;
 
-use crate::admission::WebhookCall;
 use crate::error::ApiError;
 use crate::hash::fnv1a_of_parts;
 use crate::json::{Value, json};
 use crate::kind::Kind;
+use crate::meta;
 use crate::object::{self, Object};
-use crate::server::{Inner, Server, convert, meta};
+use crate::server::admission::WebhookCall;
+use crate::server::{Inner, Server, convert};
 
 /// How long the real server waits for an answer.
 const LIMIT: Duration = Duration::from_secs(30);

@@ -13,13 +13,13 @@ use futures::future::BoxFuture;
 use jiff::Timestamp;
 
 use crate::authorization::User;
-use crate::conversion;
 use crate::error::ApiError;
 use crate::json::Value;
 use crate::kind::Kind;
 use crate::object::{Key, Object};
+use crate::options::{DeleteOptions, WriteOptions};
+use crate::server::conversion;
 use crate::server::delete::Deleted;
-use crate::server::options::{DeleteOptions, WriteOptions};
 use crate::server::write::{Attempt, Outcome};
 use crate::server::{Inner, Server, convert};
 

@@ -3,11 +3,11 @@
 use jiff::{SignedDuration, Timestamp};
 
 use super::pod;
-use super::statefulset::replica::REVISION_LABEL;
 use crate::json::{Text, Value};
 use crate::object;
+use crate::object::pod::REVISION_LABEL;
 
-pub(super) const COST: &str = "controller.kubernetes.io/pod-deletion-cost";
+pub(crate) const COST: &str = "controller.kubernetes.io/pod-deletion-cost";
 
 /// Texts are empty where the Pod has none.
 #[derive(Debug)]

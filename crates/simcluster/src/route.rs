@@ -123,7 +123,7 @@ pub fn query(text: &str) -> Vec<(String, String)> {
 }
 
 /// Percent-decoding; what is not valid stays as it is.
-pub(super) fn decode(text: &str) -> String {
+pub(crate) fn decode(text: &str) -> String {
     let mut out = Vec::with_capacity(text.len());
     let bytes = text.as_bytes();
     let mut at = 0;

@@ -5,6 +5,9 @@ use jiff::Timestamp;
 use crate::json::{Value, json};
 use crate::object;
 
+/// The label that says which revision a Pod was made from: the revision's whole name.
+pub const REVISION_LABEL: &str = "controller-revision-hash";
+
 /// `status.phase`, empty when absent.
 pub fn phase(pod: &Value) -> &str {
     pod["status"]["phase"].as_str().unwrap_or_default()
@@ -55,11 +58,6 @@ pub fn time(value: &Value) -> Option<Timestamp> {
     value.as_str()?.parse().ok()
 }
 
-/// A time as the API writes `metav1.Time`: UTC, whole seconds.
-pub fn stamp(now: Timestamp) -> String {
-    crate::server::meta::stamp(now)
-}
-
 /// Sets a condition; `lastTransitionTime` moves only when the status does. Says whether anything
 /// changed.
 pub fn set_condition(
@@ -95,7 +93,7 @@ fn set(
     let before = condition(object, type_).cloned();
     let since = match &before {
         Some(before) if before["status"] == status => before["lastTransitionTime"].clone(),
-        _ => stamp(now).into(),
+        _ => object::stamp(now).into(),
     };
     let mut after = json!({
         "type": type_, "status": status, "lastProbeTime": null, "lastTransitionTime": since,

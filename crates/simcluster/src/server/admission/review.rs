@@ -10,7 +10,7 @@ use crate::error::{ApiError, Cause};
 use crate::json::{Value, json};
 use crate::kind::Kind;
 use crate::object::{self, Object};
-use crate::server::options::WriteOptions;
+use crate::options::WriteOptions;
 use crate::server::write::Attempt;
 
 /// What is being admitted.
@@ -110,7 +110,7 @@ fn question_uid(subject: &Subject, hook: &str) -> String {
         .fold(0x6c62_272e_07bb_0142_62b8_2175_6295_c58d_u128, |hash, b| {
             (hash ^ u128::from(b)).wrapping_mul(0x0000_0000_0100_0000_0000_0000_0000_013b)
         });
-    crate::server::meta::new_uid(&mut fastrand::Rng::with_seed(hash as u64 ^ (hash >> 64) as u64))
+    crate::meta::new_uid(&mut fastrand::Rng::with_seed(hash as u64 ^ (hash >> 64) as u64))
 }
 
 /// Reads the answer: refused, allowed, or allowed with a patch.

@@ -1,11 +1,16 @@
 //! Objects as JSON, the keys they are stored under, and the few fields that everything reads.
 
+pub mod pod;
+pub mod pod_facts;
+
 use std::fmt;
 use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
-use crate::behaviour::pod_facts::PodFacts;
+use jiff::Timestamp;
+
 use crate::json::{Json, Text, Value};
+use crate::object::pod_facts::PodFacts;
 
 /// A stored object: shared between the store, the watch log and every reader, never copied.
 #[derive(Clone, Default)]
@@ -189,4 +194,9 @@ pub fn controller(object: &Value) -> Option<&Value> {
         .as_array()?
         .iter()
         .find(|owner| owner["controller"].as_bool() == Some(true))
+}
+
+/// A time as the server prints it: whole seconds.
+pub fn stamp(now: Timestamp) -> String {
+    Timestamp::from_second(now.as_second()).unwrap_or(now).to_string()
 }

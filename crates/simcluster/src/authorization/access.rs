@@ -3,14 +3,14 @@
 use http::Method;
 
 use crate::error::ApiError;
-use crate::http::route::{Resource, Target};
 use crate::json::Value;
+use crate::route::{Resource, Target};
 
 use super::User;
 
 /// Where it is to be done.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Place<'a> {
+pub enum AccessTarget<'a> {
     /// To objects.
     Resource {
         /// Group of the resource, empty for core.
@@ -28,16 +28,16 @@ pub enum Place<'a> {
 
 /// One thing that somebody wants to do.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Wish<'a> {
+pub struct AccessRequest<'a> {
     /// `get`, `list`, `watch`, `create`, `update`, `patch`, `delete`, `deletecollection`, and what
     /// only reviews ask for.
     pub verb: String,
     /// Where.
-    pub place: Place<'a>,
+    pub place: AccessTarget<'a>,
 }
 
-impl<'a> Wish<'a> {
-    /// The wish that a request makes.
+impl<'a> AccessRequest<'a> {
+    /// The access that a request makes.
     pub(crate) fn of(
         method: &Method,
         path: &'a str,
@@ -46,7 +46,7 @@ impl<'a> Wish<'a> {
         query: &[(String, String)],
     ) -> Self {
         let Target::Resource(resource) = target else {
-            return Self { verb: method.as_str().to_lowercase(), place: Place::Path(path) };
+            return Self { verb: method.as_str().to_lowercase(), place: AccessTarget::Path(path) };
         };
         let selected = query.iter().find(|(key, _)| key == "fieldSelector");
         let selected = selected.and_then(|(_, text)| field_name(text));
@@ -64,7 +64,7 @@ impl<'a> Wish<'a> {
         Self { verb: verb.to_owned(), place: place(resource, selected) }
     }
 
-    /// A wish about objects.
+    /// A access about objects.
     pub fn about(
         verb: &str,
         group: &'a str,
@@ -72,7 +72,7 @@ impl<'a> Wish<'a> {
         namespace: &'a str,
         name: &str,
     ) -> Self {
-        let place = Place::Resource {
+        let place = AccessTarget::Resource {
             group,
             resource: resource.to_owned(),
             namespace,
@@ -81,13 +81,13 @@ impl<'a> Wish<'a> {
         Self { verb: verb.to_owned(), place }
     }
 
-    /// The wish that a review asks about.
+    /// The access that a review asks about.
     pub fn of_review(spec: &'a Value) -> Self {
         let text = |value: &'a Value| value.as_str().unwrap_or_default();
         let path = &spec["nonResourceAttributes"];
         if path.is_object() {
             let verb = text(&path["verb"]).to_owned();
-            return Self { verb, place: Place::Path(text(&path["path"])) };
+            return Self { verb, place: AccessTarget::Path(text(&path["path"])) };
         }
         let asked = &spec["resourceAttributes"];
         let resource = match text(&asked["subresource"]) {
@@ -107,8 +107,8 @@ impl<'a> Wish<'a> {
     /// The namespace whose Roles count; empty when only ClusterRoles do.
     pub fn namespace(&self) -> &'a str {
         match &self.place {
-            Place::Resource { namespace, .. } => namespace,
-            Place::Path(_) => "",
+            AccessTarget::Resource { namespace, .. } => namespace,
+            AccessTarget::Path(_) => "",
         }
     }
 
@@ -121,11 +121,13 @@ impl<'a> Wish<'a> {
             return false;
         }
         match &self.place {
-            Place::Path(path) => any("nonResourceURLs", &|url| match url.strip_suffix('*') {
-                Some(begins) => path.starts_with(begins),
-                None => url == *path,
-            }),
-            Place::Resource { group, resource, name, .. } => {
+            AccessTarget::Path(path) => {
+                any("nonResourceURLs", &|url| match url.strip_suffix('*') {
+                    Some(begins) => path.starts_with(begins),
+                    None => url == *path,
+                })
+            }
+            AccessTarget::Resource { group, resource, name, .. } => {
                 let sub = resource.split_once('/').map(|(_, sub)| sub);
                 any("apiGroups", &|one| one == "*" || one == *group)
                     && any("resources", &|one| {
@@ -144,8 +146,8 @@ impl<'a> Wish<'a> {
         let user = &user.name;
         let because = if why.is_empty() { String::new() } else { format!(": {why}") };
         let verb = &self.verb;
-        let Place::Resource { group, resource, namespace, name } = &self.place else {
-            let Place::Path(path) = self.place else { unreachable!("one of two") };
+        let AccessTarget::Resource { group, resource, namespace, name } = &self.place else {
+            let AccessTarget::Path(path) = self.place else { unreachable!("one of two") };
             let text = format!("forbidden: User \"{user}\" cannot {verb} path \"{path}\"{because}");
             return ApiError::new(403, "Forbidden", text).with_details(crate::json::json!({}));
         };
@@ -178,7 +180,7 @@ fn field_name(text: &str) -> Option<String> {
     Some(name.trim_start_matches('=').to_owned())
 }
 
-fn place(resource: &Resource, selected: Option<String>) -> Place<'_> {
+fn place(resource: &Resource, selected: Option<String>) -> AccessTarget<'_> {
     let name = resource.name.clone().or(selected).unwrap_or_default();
     // A Namespace lies in itself.
     let own = (resource.group.is_empty() && resource.plural == "namespaces")
@@ -189,5 +191,5 @@ fn place(resource: &Resource, selected: Option<String>) -> Place<'_> {
         Some(sub) => format!("{}/{sub}", resource.plural),
         None => resource.plural.clone(),
     };
-    Place::Resource { group: &resource.group, resource: with_sub, namespace, name }
+    AccessTarget::Resource { group: &resource.group, resource: with_sub, namespace, name }
 }
