@@ -9,8 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::quantity::IntOrPercent;
 use k8s_openapi::api::core::v1 as core;
-use resources::rollout::IntOrString;
-use resources::statefulset_rollout::{NotifyLevel, VersionLeakPolicy};
+use resources::replicas::IntOrString;
+use resources::slack::NotifyLevel;
+use resources::statefulset_rollout::VersionLeakPolicy;
 use resources::update_rules::{UPDATE_BY, UPDATE_LAST};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

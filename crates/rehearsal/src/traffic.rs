@@ -2,8 +2,9 @@
 
 use engine::reason::Reason;
 use resources::progress::RolloutProgress;
+use resources::progress::Share;
 use resources::rollout::Rollout;
-use resources::rollout::traffic::{Share, TrafficWarning};
+use resources::rollout::traffic::TrafficWarning;
 
 /// The traffic at one moment.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

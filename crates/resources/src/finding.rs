@@ -99,3 +99,11 @@ impl fmt::Display for Finding {
         write!(f, "{severity}: {}: {}", self.path, self.text())
     }
 }
+
+/// A user's text for a message. An annotation may have 256 kB, and the message may go into a status.
+pub(crate) fn quoted(text: &str) -> String {
+    match text.char_indices().nth(80) {
+        Some((end, _)) => format!("{:?}…", &text[..end]),
+        None => format!("{text:?}"),
+    }
+}

@@ -6,7 +6,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::rollout::schema;
+use crate::schema;
 
 /// Annotation of the object that has the Pod template: a [`Record`] as JSON.
 pub const ANNOTATION: &str = "sluice.dev/rejected";

@@ -6,8 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::finding::Finding;
-use crate::rollout::{self, Rollout, RolloutStatus, schema};
-use crate::statefulset_rollout::{self, NotifyLevel, StatefulsetRollout, StatefulsetRolloutStatus};
+use crate::schema;
 
 /// Annotation of a Rollout: name or ID of the channel.
 pub const CHANNEL: &str = "notify.sluice.dev/slack-channel";
@@ -92,6 +91,16 @@ pub struct SlackProblem {
     pub since: Timestamp,
 }
 
+/// Verbosity of the Slack notifications.
+#[derive(Serialize, Deserialize, Clone, Copy, Debug, Default, PartialEq, Eq, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum NotifyLevel {
+    #[default]
+    Info,
+    Debug,
+    None,
+}
+
 /// Where a resource wants its messages.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Subscription {
@@ -102,63 +111,10 @@ pub struct Subscription {
 }
 
 impl Subscription {
-    fn new(channel: &str, level: Option<NotifyLevel>) -> Option<Self> {
+    pub(crate) fn new(channel: &str, level: Option<NotifyLevel>) -> Option<Self> {
         let wanted = level != Some(NotifyLevel::None) && is_channel(channel);
         wanted
             .then(|| Self { channel: channel.to_owned(), debug: level == Some(NotifyLevel::Debug) })
-    }
-}
-
-impl StatefulsetRollout {
-    /// `None` if it wants no Slack messages.
-    pub fn subscription(&self) -> Option<Subscription> {
-        Subscription::new(self.spec.channel()?, self.spec.notify_level)
-    }
-}
-
-impl Rollout {
-    /// `None` if it wants no Slack messages.
-    pub fn subscription(&self) -> Option<Subscription> {
-        let annotations = self.metadata.annotations.as_ref()?;
-        Subscription::new(
-            annotations.get(CHANNEL)?,
-            annotations.get(LEVEL).and_then(|it| level(it)),
-        )
-    }
-}
-
-impl StatefulsetRolloutStatus {
-    /// Sets `slackMessage` if there is a newer one, and the condition that follows from it.
-    pub fn record_slack(&mut self, newer: Option<SlackMessage>) {
-        self.slack_message = newer.or(self.slack_message.take());
-        self.conditions.retain(|it| it.type_ != SLACK_FAILING);
-        let problem = self.slack_message.as_ref().and_then(|it| it.problem.clone());
-        self.conditions.extend(problem.map(|problem| statefulset_rollout::StatusCondition {
-            type_: SLACK_FAILING.to_owned(),
-            status: "True".to_owned(),
-            reason: problem.reason,
-            message: problem.message,
-            last_transition_time: Some(problem.since),
-            observed_generation: self.observed_generation,
-        }));
-    }
-}
-
-impl RolloutStatus {
-    /// Sets `slackMessage` if there is a newer one, and the condition that follows from it.
-    pub fn record_slack(&mut self, newer: Option<SlackMessage>) {
-        self.slack_message = newer.or(self.slack_message.take());
-        self.conditions.retain(|it| it.type_ != SLACK_FAILING);
-        let problem = self.slack_message.as_ref().and_then(|it| it.problem.clone());
-        self.conditions.extend(problem.map(|problem| rollout::RolloutCondition {
-            type_: SLACK_FAILING.to_owned(),
-            status: "True".to_owned(),
-            reason: problem.reason,
-            message: problem.message,
-            last_transition_time: Some(problem.since),
-            last_update_time: Some(problem.since),
-            ..rollout::RolloutCondition::default()
-        }));
     }
 }
 
@@ -178,6 +134,6 @@ fn is_channel(text: &str) -> bool {
     (1..=CHANNEL_LENGTH).contains(&text.chars().count())
 }
 
-fn level(text: &str) -> Option<NotifyLevel> {
+pub(crate) fn level(text: &str) -> Option<NotifyLevel> {
     NotifyLevel::deserialize(Value::from(text)).ok()
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use engine::world::{Budget, BudgetLimit};
-use resources::rollout::IntOrString;
+use resources::replicas::IntOrString;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::Value;

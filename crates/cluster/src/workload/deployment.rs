@@ -324,7 +324,7 @@ fn bounds(strategy: &Value) -> Option<Rolling> {
 }
 
 fn written(rolling: Rolling) -> Value {
-    let count = |count| resources::rollout::IntOrString::from(count).0;
+    let count = |count| resources::replicas::IntOrString::from(count).0;
     json!({
         "maxSurge": count(rolling.max_surge),
         "maxUnavailable": count(rolling.max_unavailable),

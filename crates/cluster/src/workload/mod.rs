@@ -435,7 +435,7 @@ fn annotated(object: &Value, names: &[&str]) -> bool {
 
 /// A count or a percentage, where there is one that can be read.
 fn count(value: &Value) -> Option<IntOrPercent> {
-    resources::rollout::count(value).ok()
+    resources::replicas::count(value).ok()
 }
 
 /// A number of Pods, of seconds or of a generation; `absent` where there is none.

@@ -9,7 +9,7 @@ use engine::quantity::IntOrPercent;
 use engine::world::Pod;
 use resources::canonical::fingerprint;
 use resources::progress::RolloutProgress;
-use resources::rollout::traffic::Share;
+use resources::progress::Share;
 use resources::slack::Subscription;
 use resources::statefulset_rollout::pod_version;
 use serde_json::json;

@@ -8,9 +8,9 @@ use engine::analysis::{PODS, Spec, VARIABLES, variables_in};
 use super::preset::Preset;
 use super::schema::LONGEST_TEXT;
 use super::{CheckSpec, Worse, preset_names};
+use crate::finding::quoted;
 use crate::finding::{Finding, Remedy, Severity};
-use crate::update_rules::label::is_dns_label;
-use crate::update_rules::quoted;
+use crate::label::is_dns_label;
 
 pub(super) const NAME_RULE: &str = "lower-case letters, digits and inner dashes";
 

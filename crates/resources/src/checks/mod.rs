@@ -14,7 +14,6 @@ mod validate;
 pub use preset::preset_names;
 pub use report::{CheckReport, LookReport};
 pub use spec::{CheckSpec, FIELDS, OnNoData, RolloutCheck, RolloutCheckSpec, Worse};
-pub(crate) use validate::impossible_waiver;
 pub use validate::{impossible_name, validate, without_percent_sign};
 
 /// The API group.

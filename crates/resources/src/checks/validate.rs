@@ -11,11 +11,10 @@ use super::fields::{Fields, NAME_RULE};
 use super::preset::RANGE_SECONDS;
 use super::schema::MOST_CHECKS;
 use super::{API_VERSION, CHECK_ANNOTATION, KIND, RolloutCheck, RolloutCheckSpec};
+use crate::finding::quoted;
 use crate::finding::{Finding, Remedy};
-use crate::step_check::SKIP_ANNOTATION;
+use crate::label::is_dns_name;
 use crate::structural;
-use crate::update_rules::label::is_dns_name;
-use crate::update_rules::quoted;
 
 /// Validates a manifest and returns the findings, errors first.
 ///
@@ -97,19 +96,6 @@ pub fn impossible_name(rollout: &Value) -> Option<Finding> {
             quoted(name)
         );
         Finding::warning(format!("metadata.annotations.{CHECK_ANNOTATION}"), message)
-    })
-}
-
-/// Warns of a waiver that names no step, such as `true`.
-pub(crate) fn impossible_waiver(rollout: &Value) -> Option<Finding> {
-    let waiver = rollout["metadata"]["annotations"][SKIP_ANNOTATION].as_str()?;
-    let names_step = waiver.rsplit_once('/').is_some_and(|(_, step)| step.parse::<u32>().is_ok());
-    (!names_step).then(|| {
-        let message = format!(
-            "is {}, which skips nothing because it is not REVISION/STEP; use `sluice approve --skip-checks`",
-            quoted(waiver)
-        );
-        Finding::warning(format!("metadata.annotations.{SKIP_ANNOTATION}"), message)
     })
 }
 

@@ -9,8 +9,10 @@
 
 mod batch_release;
 mod condition;
+mod older_status;
 mod reported;
 mod rollout;
+mod share;
 mod statefulset_rollout;
 mod stranded;
 mod turn;
@@ -19,6 +21,7 @@ pub use batch_release::BatchReleaseProgress;
 pub use condition::{Condition, Conditions};
 pub use reported::Reported;
 pub use rollout::{CanaryProgress, RolloutProgress};
+pub use share::Share;
 pub use statefulset_rollout::{PodCounts, PodProgress, StatefulsetRolloutProgress};
 pub use stranded::Stranded;
 

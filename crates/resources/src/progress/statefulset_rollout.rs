@@ -2,6 +2,7 @@
 
 use engine::account::PodState;
 use engine::checks::CheckStatus;
+use engine::explain::Details;
 use engine::front::statefulset_rollout::{ConditionKind, Phase};
 use engine::history::ReleaseHistory;
 use engine::reason::Reason;
@@ -9,7 +10,9 @@ use engine::rejection::Rejection;
 use jiff::Timestamp;
 use serde_json::Value;
 
-use super::{Condition, Conditions, Reported, Stranded, non_empty, positive, status_of};
+use super::{
+    Condition, Conditions, Reported, Stranded, non_empty, older_status, positive, status_of,
+};
 use crate::group::GroupStatus;
 use crate::narrow;
 use crate::statefulset_rollout::convert::row_in;
@@ -30,6 +33,8 @@ pub struct StatefulsetRolloutProgress {
     /// `status.reason`, which is a sentence. [`Self::reason`] has the code.
     pub message: String,
     pub conditions: Conditions<ConditionKind>,
+    /// What the messages say, as data.
+    pub details: Details,
     /// The domain that is being updated, under `sluice.dev/update-by`.
     pub domain: Option<String>,
     /// Whose turn it is, under `sluice.dev/group`.
@@ -104,7 +109,7 @@ impl StatefulsetRolloutProgress {
 
     /// The Pods that the condition `PodsStranded` names, or else a block by Nodes.
     pub fn stranded(&self) -> Option<Stranded> {
-        Stranded::read(self.conditions.if_true(ConditionKind::PodsStranded).or(self.blocked())?)
+        Stranded::read(about_nodes(&self.conditions)?, &self.details)
     }
 
     /// The condition `Blocked`, if it is true.
@@ -140,13 +145,15 @@ impl PodProgress {
 
 impl From<&StatefulsetRolloutStatus> for StatefulsetRolloutProgress {
     fn from(status: &StatefulsetRolloutStatus) -> Self {
+        let conditions = status.conditions.as_slice().into();
         Self {
             observed_generation: positive(status.observed_generation),
             identity: non_empty(&status.rollout_identity),
             percent: status.percent_requested.and_then(|percent| percent.try_into().ok()),
             phase: status.phase.as_ref().map(Reported::from),
             message: status.reason.clone(),
-            conditions: status.conditions.as_slice().into(),
+            details: details(status, &conditions),
+            conditions,
             domain: status.domain.clone(),
             group: status.group.clone(),
             rejected: status.rejected.as_ref().map(Into::into),
@@ -175,13 +182,18 @@ impl From<&StatefulsetRolloutStatus> for StatefulsetRolloutProgress {
 
 impl From<&RolloutPhase> for Reported<Phase> {
     fn from(phase: &RolloutPhase) -> Self {
-        Self::Known(match phase {
-            RolloutPhase::RolloutPending => Phase::Pending,
-            RolloutPhase::RolloutInProgress => Phase::InProgress,
-            RolloutPhase::RolloutPaused => Phase::Paused,
-            RolloutPhase::RolloutDone => Phase::Done,
-            RolloutPhase::RolloutFailed => Phase::Failed,
-            RolloutPhase::Unknown(name) => return Self::Unknown(name.clone()),
-        })
+        phase.to_engine().map_or_else(|name| Self::Unknown(name.to_owned()), Self::Known)
     }
+}
+
+fn about_nodes(all: &Conditions<ConditionKind>) -> Option<&Condition<ConditionKind>> {
+    all.if_true(ConditionKind::PodsStranded).or(all.if_true(ConditionKind::Blocked))
+}
+
+fn details(status: &StatefulsetRolloutStatus, conditions: &Conditions<ConditionKind>) -> Details {
+    if let Some(details) = status.current_details().0 {
+        return *details;
+    }
+    let nodes = about_nodes(conditions).map(|it| it.message.as_str());
+    older_status::details(&status.reason, nodes)
 }

@@ -1,16 +1,18 @@
 //! The v1beta1 `BatchRelease`: one release of one workload, created by a Rollout or by hand.
 
+use engine::explain::StatusDetails;
 use jiff::Timestamp;
 use kube::CustomResource;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::replicas::IntOrString;
 use super::rollout_status::{RolloutCondition, is_zero};
 use super::schema;
 use super::spec::WorkloadRef;
+use crate::details::StoredDetails;
 use crate::domains::DomainRecordStatus;
+use crate::replicas::IntOrString;
 
 /// The workload to release, and how far the release may go.
 #[derive(CustomResource, JsonSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq)]
@@ -36,7 +38,7 @@ use crate::domains::DomainRecordStatus;
 )]
 #[serde(rename_all = "camelCase")]
 #[schemars(
-    transform = schema::plain,
+    transform = crate::schema::plain,
     extend("required" = ["releasePlan"]),
     description = "The workload to release, and how far the release may go."
 )]
@@ -59,7 +61,7 @@ pub struct BatchReleaseSpec {
 /// The batches and their common settings.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-#[schemars(transform = schema::plain)]
+#[schemars(transform = crate::schema::plain)]
 pub struct ReleasePlanSpec {
     /// The batches, in order. Each gives the total number of updated Pods at its end.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -104,7 +106,7 @@ pub struct ReleasePlanSpec {
 /// One batch.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-#[schemars(transform = schema::plain, extend("required" = ["canaryReplicas"]))]
+#[schemars(transform = crate::schema::plain, extend("required" = ["canaryReplicas"]))]
 pub struct Batch {
     /// Total updated Pods at the end of this batch, as a number or a percentage.
     #[serde(default)]
@@ -119,7 +121,7 @@ pub struct Batch {
 /// The observed state of the release.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[schemars(transform = schema::status)]
+#[schemars(transform = crate::schema::status)]
 pub struct BatchReleaseStatus {
     /// Conditions that report progress and problems.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -180,12 +182,12 @@ pub struct BatchReleaseStatus {
 
     /// When a Pod was last evicted.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(schema_with = "schema::date_time")]
+    #[schemars(schema_with = "crate::schema::date_time")]
     pub last_eviction_time: Option<Timestamp>,
 
     /// When the batch last made progress. Unset while it is not waiting for Pods.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(schema_with = "schema::date_time")]
+    #[schemars(schema_with = "crate::schema::date_time")]
     pub last_progress_time: Option<Timestamp>,
 
     /// The progress, in Pods, at lastProgressTime.
@@ -222,15 +224,35 @@ pub struct BatchReleaseStatus {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub update_failing: bool,
 
+    /// What the messages of this status say, for programs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "StoredDetails")]
+    pub details: Option<Box<StoredDetails>>,
+
     #[serde(flatten)]
     #[schemars(skip)]
     pub rest: Map<String, Value>,
 }
 
+impl BatchReleaseStatus {
+    /// Its details, unless its messages have changed without them.
+    pub(crate) fn current_details(&self) -> StatusDetails {
+        StoredDetails::read(self.details.as_deref(), &self.messages())
+    }
+
+    pub(crate) fn with_details(self, details: &StatusDetails) -> Self {
+        Self { details: StoredDetails::write(details, &self.messages()), ..self }
+    }
+
+    fn messages(&self) -> Vec<&str> {
+        vec![&self.message]
+    }
+}
+
 /// One batch of a release.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[schemars(transform = schema::status, extend("required" = ["currentBatch"]))]
+#[schemars(transform = crate::schema::status, extend("required" = ["currentBatch"]))]
 pub struct BatchStatus {
     /// Upgrading, Verifying or Ready.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -242,7 +264,7 @@ pub struct BatchStatus {
 
     /// When the batch became ready.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(schema_with = "schema::date_time")]
+    #[schemars(schema_with = "crate::schema::date_time")]
     pub batch_ready_time: Option<Timestamp>,
 
     /// Pods of the new revision.

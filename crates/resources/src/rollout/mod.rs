@@ -1,9 +1,9 @@
 //! The group `rollouts.kruise.io`: `Rollout`, `BatchRelease`, `RolloutHistory`.
 //!
-//! - [`rollout`], [`rollout_status`], [`batch_release`] and [`rollout_history`] define the stored
+//! - [`spec`], [`rollout_status`], [`batch_release`] and [`rollout_history`] define the stored
 //!   types, and [`v1alpha1`] the older version.
 //! - [`names`] lists the labels, annotations and finalizers.
-//! - [`replicas`] and [`plan`] parse counts and steps, and [`traffic`] the routing.
+//! - [`plan`] parses the steps, and [`traffic`] the routing.
 //! - [`convert()`] converts between API versions, and [`engine`] to and from the engine's types.
 //! - [`validate()`] checks an object.
 
@@ -14,11 +14,11 @@ mod crds;
 pub mod engine;
 pub mod names;
 pub mod plan;
-pub mod replicas;
 pub mod spec;
 pub mod rollout_history;
 pub mod rollout_status;
-pub(crate) mod schema;
+mod schema;
+mod slack;
 pub mod traffic;
 pub mod v1alpha1;
 pub mod validate;
@@ -30,7 +30,6 @@ pub use batch_release::{
 pub use convert::{ConvertError, Version, convert, convert_review, to_stored};
 pub use crds::{CONVERT_PATH, crds};
 pub use plan::{PlanError, PlanStep, StepPause, StepPlan, plan_hash, release_plan_hash};
-pub use replicas::{IntOrString, NotACount, count};
 pub use rollout_history::{RolloutHistory, RolloutHistorySpec, RolloutHistoryStatus};
 pub use rollout_status::{CanaryStatus, RolloutCondition, RolloutStatus, release_field};
 pub use spec::{

@@ -6,9 +6,9 @@ use serde_json::Value;
 use thiserror::Error;
 
 use super::batch_release::ReleasePlanSpec;
-use super::replicas::{IntOrString, NotACount};
 use super::spec::{CanaryStrategy, PauseSpec, RolloutSpec, RolloutStrategy};
 use crate::canonical::fingerprint;
+use crate::replicas::{IntOrString, NotACount};
 
 /// The steps of a Rollout or the batches of a BatchRelease, in order; at least one.
 #[derive(Clone, Debug, PartialEq, Eq)]

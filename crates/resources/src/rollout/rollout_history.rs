@@ -21,7 +21,7 @@ use super::schema;
     doc = "The record of one release of a Rollout"
 )]
 #[serde(rename_all = "camelCase", default)]
-#[schemars(transform = schema::status, description = "Snapshots from the start of the release.")]
+#[schemars(transform = crate::schema::status, description = "Snapshots from the start of the release.")]
 pub struct RolloutHistorySpec {
     /// The Rollout.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -40,7 +40,7 @@ pub struct RolloutHistorySpec {
 /// A snapshot of a Rollout.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[schemars(transform = schema::status, extend("required" = ["name", "rolloutID"]))]
+#[schemars(transform = crate::schema::status, extend("required" = ["name", "rolloutID"]))]
 pub struct RolloutInfo {
     /// Id of the release.
     #[serde(rename = "rolloutID")]
@@ -56,7 +56,7 @@ pub struct RolloutInfo {
 /// A snapshot of a workload.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[schemars(transform = schema::status, extend("required" = ["name"]))]
+#[schemars(transform = crate::schema::status, extend("required" = ["name"]))]
 pub struct WorkloadInfo {
     /// API group and version of the workload, such as apps/v1.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -75,7 +75,7 @@ pub struct WorkloadInfo {
 /// A snapshot of an object.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[schemars(transform = schema::status, extend("required" = ["name"]))]
+#[schemars(transform = crate::schema::status, extend("required" = ["name"]))]
 pub struct NameAndData {
     /// Name of the object.
     pub name: String,
@@ -88,7 +88,7 @@ pub struct NameAndData {
 /// The objects that routed the traffic.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[schemars(transform = schema::status)]
+#[schemars(transform = crate::schema::status)]
 pub struct TrafficRoutingInfo {
     /// An Ingress.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -101,7 +101,7 @@ pub struct TrafficRoutingInfo {
 /// How the release ended.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[schemars(transform = schema::status)]
+#[schemars(transform = crate::schema::status)]
 pub struct RolloutHistoryStatus {
     /// Empty or completed.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -114,7 +114,7 @@ pub struct RolloutHistoryStatus {
 /// One step of the release.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[schemars(transform = schema::status)]
+#[schemars(transform = crate::schema::status)]
 pub struct CanaryStepInfo {
     /// Index of the step, starting at 1.
     #[schemars(schema_with = "schema::small_integer")]
@@ -127,7 +127,7 @@ pub struct CanaryStepInfo {
 /// One Pod.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[schemars(transform = schema::status)]
+#[schemars(transform = crate::schema::status)]
 pub struct PodInfo {
     /// Name of the Pod.
     #[serde(skip_serializing_if = "String::is_empty")]

@@ -1,6 +1,7 @@
 //! The status of a `Rollout`. Users write to it too: they set `currentStepState` to approve a step,
 //! and `nextStepIndex` to jump.
 
+use engine::explain::StatusDetails;
 use engine::front::rollout::{ConditionKind, Reason};
 use jiff::Timestamp;
 use schemars::JsonSchema;
@@ -9,13 +10,14 @@ use serde_json::{Map, Value};
 
 use super::traffic::{TrafficShare, TrafficStatus, TrafficWarning};
 use super::{blue_green, schema};
+use crate::details::StoredDetails;
 use crate::group::GroupStatus;
 use crate::history::HistoryStatus;
 
 /// The observed state of the release.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[schemars(transform = schema::status, extend("required" = ["currentStepIndex", "currentStepState"]))]
+#[schemars(transform = crate::schema::status, extend("required" = ["currentStepIndex", "currentStepState"]))]
 // Without the default, kstatus takes a new Rollout for current until the operator has written a status.
 #[schemars(extend("default" = {"currentStepIndex": 0, "currentStepState": "", "observedGeneration": 0}))]
 pub struct RolloutStatus {
@@ -51,6 +53,11 @@ pub struct RolloutStatus {
     /// The domain in which a ready Pod was last evicted. A rollback starts there.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_domain: Option<String>,
+
+    /// What the messages of this status say, for programs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "StoredDetails")]
+    pub details: Option<Box<StoredDetails>>,
 
     /// Whose turn it is, under the annotation sluice.dev/group.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -118,6 +125,23 @@ pub struct RolloutStatus {
 }
 
 impl RolloutStatus {
+    /// Its details, unless its messages have changed without them.
+    pub(crate) fn current_details(&self) -> StatusDetails {
+        StoredDetails::read(self.details.as_deref(), &self.messages())
+    }
+
+    pub(crate) fn with_details(self, details: &StatusDetails) -> Self {
+        Self { details: StoredDetails::write(details, &self.messages()), ..self }
+    }
+
+    fn messages(&self) -> Vec<&str> {
+        self.conditions
+            .iter()
+            .map(|it| it.message.as_str())
+            .chain(self.release().map(|it| it.message.as_str()))
+            .collect()
+    }
+
     /// Whether the release has a canary Service.
     pub fn has_canary_service(&self) -> bool {
         self.traffic.as_ref().is_some_and(|it| it.canary_revision.is_some() || it.all_revisions)
@@ -145,7 +169,7 @@ pub fn release_field(status: &Value) -> &'static str {
 /// One release of one workload.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[schemars(transform = schema::status, extend("required" = [
+#[schemars(transform = crate::schema::status, extend("required" = [
     "canaryReadyReplicas", "canaryReplicas", "canaryRevision", "currentStepState",
     "finalisingStep", "nextStepIndex", "podTemplateHash",
 ]))]
@@ -201,7 +225,7 @@ pub struct CanaryStatus {
 
     /// When the step state last changed: pauses count from it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(schema_with = "schema::date_time")]
+    #[schemars(schema_with = "crate::schema::date_time")]
     pub last_update_time: Option<Timestamp>,
 
     #[serde(flatten)]
@@ -212,7 +236,7 @@ pub struct CanaryStatus {
 /// A status condition.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[schemars(transform = schema::status, extend("required" = ["message", "reason", "status", "type"]))]
+#[schemars(transform = crate::schema::status, extend("required" = ["message", "reason", "status", "type"]))]
 pub struct RolloutCondition {
     /// Type of the condition.
     #[serde(rename = "type")]
@@ -221,11 +245,11 @@ pub struct RolloutCondition {
     pub status: String,
     /// When the condition was last updated.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(schema_with = "schema::date_time")]
+    #[schemars(schema_with = "crate::schema::date_time")]
     pub last_update_time: Option<Timestamp>,
     /// When its status last changed.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(schema_with = "schema::date_time")]
+    #[schemars(schema_with = "crate::schema::date_time")]
     pub last_transition_time: Option<Timestamp>,
     /// A machine-readable reason.
     pub reason: String,

@@ -9,9 +9,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use super::plan::PlanError;
-use super::replicas::IntOrString;
 use super::rollout_status::RolloutStatus;
 use super::schema;
+use crate::replicas::IntOrString;
 
 /// Releases each change of a workload in steps, each with its share of the Pods.
 ///
@@ -40,7 +40,7 @@ use super::schema;
 )]
 #[serde(rename_all = "camelCase")]
 #[schemars(
-    transform = schema::plain,
+    transform = crate::schema::plain,
     extend("required" = ["strategy", "workloadRef"]),
     description = "The workload to release, and the steps."
 )]
@@ -110,7 +110,7 @@ impl RolloutSpec {
     Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, JsonSchema,
 )]
 #[serde(rename_all = "camelCase", default)]
-#[schemars(transform = schema::status, extend("required" = ["apiVersion", "kind", "name"]))]
+#[schemars(transform = crate::schema::status, extend("required" = ["apiVersion", "kind", "name"]))]
 pub struct WorkloadRef {
     /// API group and version of the workload, such as apps/v1.
     pub api_version: String,
@@ -140,7 +140,7 @@ impl WorkloadRef {
 /// The release strategy.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-#[schemars(transform = schema::plain, transform = one_strategy)]
+#[schemars(transform = crate::schema::plain, transform = one_strategy)]
 pub struct RolloutStrategy {
     /// Pauses the release.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -191,7 +191,7 @@ pub fn settings_of(rollout: &Value) -> &Value {
 /// The steps and their common settings.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-#[schemars(transform = schema::plain, transform = some_steps)]
+#[schemars(transform = crate::schema::plain, transform = some_steps)]
 pub struct CanaryStrategy {
     /// The steps, in order. Each gives the total number of updated Pods at its end.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -241,7 +241,7 @@ pub struct CanaryFields {
 /// One step.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-#[schemars(transform = schema::plain, transform = some_replicas)]
+#[schemars(transform = crate::schema::plain, transform = some_replicas)]
 pub struct CanaryStep {
     /// Share of the requests for the new Pods, such as 20%. Needs trafficRoutings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -282,7 +282,7 @@ pub struct StepFields {
 /// The pause between two steps.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-#[schemars(transform = schema::plain)]
+#[schemars(transform = crate::schema::plain)]
 pub struct PauseSpec {
     /// Seconds to wait before the release continues. If unset, it waits for approval.
     #[serde(default, skip_serializing_if = "Option::is_none")]

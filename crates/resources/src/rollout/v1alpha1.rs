@@ -37,7 +37,7 @@ use super::spec::{CanaryFields, StepFields, WorkloadRef, one_strategy, rules, so
     ).message("Rollout 'ObjectRef' field is immutable").field_path(".spec.objectRef"),
 )]
 #[serde(rename_all = "camelCase")]
-#[schemars(transform = schema::plain, description = "The workload to release, and the steps.")]
+#[schemars(transform = crate::schema::plain, description = "The workload to release, and the steps.")]
 pub struct RolloutSpec {
     /// A reference to the workload.
     pub object_ref: ObjectRef,
@@ -76,7 +76,7 @@ pub struct RolloutSpec {
 /// A reference to the workload.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-#[schemars(transform = schema::plain)]
+#[schemars(transform = crate::schema::plain)]
 pub struct ObjectRef {
     /// The workload that is released.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -87,7 +87,7 @@ pub struct ObjectRef {
 /// canary differs from v1beta1's, and blueGreen exists only for converted objects.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-#[schemars(transform = schema::plain, transform = one_strategy)]
+#[schemars(transform = crate::schema::plain, transform = one_strategy)]
 pub struct RolloutStrategy {
     /// Pauses the release.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -106,7 +106,7 @@ pub struct RolloutStrategy {
 /// The steps and their common settings. Unlike in v1beta1, their number is not limited.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-#[schemars(transform = schema::plain, transform = some_steps)]
+#[schemars(transform = crate::schema::plain, transform = some_steps)]
 pub struct CanaryStrategy {
     /// The steps, in order. Each gives the total number of updated Pods at its end.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -121,7 +121,7 @@ pub struct CanaryStrategy {
 /// One step.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-#[schemars(transform = schema::plain, transform = some_size)]
+#[schemars(transform = crate::schema::plain, transform = some_size)]
 pub struct CanaryStep {
     /// Percent of the traffic; without replicas, percent of the Pods.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -188,7 +188,7 @@ impl JsonSchema for OldRolloutStatus {
     ).message("workloadRef is immutable until the BatchRelease is Completed").field_path(".spec.targetReference"),
 )]
 #[serde(rename_all = "camelCase")]
-#[schemars(transform = schema::plain, description = "The workload to release, and how far the release may go.")]
+#[schemars(transform = crate::schema::plain, description = "The workload to release, and how far the release may go.")]
 pub struct BatchReleaseSpec {
     /// A reference to the workload.
     pub target_reference: ObjectRef,

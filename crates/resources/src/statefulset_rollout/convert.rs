@@ -21,7 +21,6 @@ use super::status::{
 };
 use super::version::pod_version;
 use crate::narrow;
-use crate::progress::Reported;
 use crate::step_check::CheckStatus;
 
 /// From this many Pods on, rows of settled Pods omit values that the rest of the status implies. A
@@ -88,7 +87,7 @@ pub fn engine_status(status: &StatefulsetRolloutStatus) -> inner::Status {
         origin: status.build_metadata.origin.clone(),
     };
     inner::Status {
-        phase: status.phase.as_ref().and_then(|phase| Reported::from(phase).known()),
+        phase: status.phase.as_ref().and_then(|phase| phase.to_engine().ok()),
         percent_requested: status.percent_requested.and_then(|percent| u8::try_from(percent).ok()),
         reason: status.reason.clone(),
         reason_code: progressing.map(|condition| condition.reason).filter(|it| *it != Reason::None),
@@ -125,6 +124,7 @@ pub fn engine_status(status: &StatefulsetRolloutStatus) -> inner::Status {
         last_progress: status.last_progress_time,
         progressed: narrow(status.progressed_replicas),
         awaited_at_replicas: narrow(status.awaited_at_replicas),
+        details: status.current_details(),
         paused_seconds: status.paused_seconds,
         stopped_since: status.stopped_since,
         desired_hash: status.statefulset_hash.clone(),
@@ -197,6 +197,7 @@ pub fn status(status: &inner::Status, resource: &StatefulsetRollout) -> Stateful
         last_progress_time: status.last_progress,
         progressed_replicas: i64::from(status.progressed),
         awaited_at_replicas: i64::from(status.awaited_at_replicas),
+        details: None,
         paused_seconds: status.paused_seconds,
         stopped_since: status.stopped_since,
         statefulset_hash: status.desired_hash.clone(),
@@ -206,6 +207,7 @@ pub fn status(status: &inner::Status, resource: &StatefulsetRollout) -> Stateful
             generation: applied.generation,
         }),
     }
+    .with_details(&status.details)
 }
 
 /// The revision and version that a short row implies.

@@ -14,6 +14,7 @@ mod rejected;
 pub mod replicas;
 mod rollback;
 mod schema;
+mod slack;
 pub mod spec;
 pub mod statefulset;
 pub mod status;
@@ -29,8 +30,8 @@ pub use rejected::RejectedRecord;
 pub use replicas::{hand_over_replicas, owns_replicas};
 pub use rollback::{ROLLBACK_ANNOTATION, RollbackMark};
 pub use spec::{
-    Bapi, NotifyLevel, PROGRESS_DEADLINE_SECONDS, ServiceDiscovery, StatefulsetRollout,
-    StatefulsetRolloutSpec, UnhealthyPodPolicy, VersionLeakPolicy,
+    Bapi, PROGRESS_DEADLINE_SECONDS, ServiceDiscovery, StatefulsetRollout, StatefulsetRolloutSpec,
+    UnhealthyPodPolicy, VersionLeakPolicy,
 };
 pub use statefulset::RawStatefulSet;
 pub use status::{

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::schema;
 use super::statefulset::{RawStatefulSet, statefulset_schema};
 use super::status::StatefulsetRolloutStatus;
+use crate::slack::NotifyLevel;
 
 /// The desired StatefulSet, and how far and how fast to roll it out.
 ///
@@ -132,16 +133,6 @@ pub struct ServiceDiscovery {
     /// Consul service names.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub service_names: Option<Vec<String>>,
-}
-
-/// Verbosity of the Slack notifications.
-#[derive(Serialize, Deserialize, Clone, Copy, Debug, Default, PartialEq, Eq, JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum NotifyLevel {
-    #[default]
-    Info,
-    Debug,
-    None,
 }
 
 /// How to handle an unready Pod whose eviction the budget refuses.

@@ -3,12 +3,14 @@
 
 use std::borrow::Cow;
 
+use engine::explain::StatusDetails;
 use engine::front::statefulset_rollout::Phase;
 use jiff::Timestamp;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 
 use super::schema;
+use crate::details::StoredDetails;
 use crate::domains::DomainRecordStatus;
 use crate::group::GroupStatus;
 use crate::history::HistoryStatus;
@@ -187,6 +189,11 @@ pub struct StatefulsetRolloutStatus {
     #[serde(skip_serializing_if = "is_zero")]
     pub awaited_at_replicas: i64,
 
+    /// What the messages of this status say, for programs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "StoredDetails")]
+    pub details: Option<Box<StoredDetails>>,
+
     /// Seconds since the last progress that do not count towards the deadline.
     #[serde(skip_serializing_if = "is_zero")]
     pub paused_seconds: i64,
@@ -209,6 +216,21 @@ pub struct StatefulsetRolloutStatus {
     pub notices: Vec<crate::StoredNotice>,
 }
 
+impl StatefulsetRolloutStatus {
+    /// Its details, unless its messages have changed without them.
+    pub(crate) fn current_details(&self) -> StatusDetails {
+        StoredDetails::read(self.details.as_deref(), &self.messages())
+    }
+
+    pub(crate) fn with_details(self, details: &StatusDetails) -> Self {
+        Self { details: StoredDetails::write(details, &self.messages()), ..self }
+    }
+
+    fn messages(&self) -> Vec<&str> {
+        self.conditions.iter().map(|it| it.message.as_str()).chain([self.reason.as_str()]).collect()
+    }
+}
+
 /// The phase of a rollout. RolloutDone and RolloutFailed are final.
 #[derive(Serialize, Deserialize, Clone, Debug, PartialEq, Eq)]
 pub enum RolloutPhase {
@@ -223,6 +245,20 @@ pub enum RolloutPhase {
 }
 
 // Derived, it would be a `oneOf` because of `Unknown`, even if that is skipped.
+impl RolloutPhase {
+    /// Fails with the name of a phase that this version does not know.
+    pub(crate) fn to_engine(&self) -> Result<Phase, &str> {
+        match self {
+            Self::RolloutPending => Ok(Phase::Pending),
+            Self::RolloutInProgress => Ok(Phase::InProgress),
+            Self::RolloutPaused => Ok(Phase::Paused),
+            Self::RolloutDone => Ok(Phase::Done),
+            Self::RolloutFailed => Ok(Phase::Failed),
+            Self::Unknown(name) => Err(name),
+        }
+    }
+}
+
 impl JsonSchema for RolloutPhase {
     fn schema_name() -> Cow<'static, str> {
         "RolloutPhase".into()

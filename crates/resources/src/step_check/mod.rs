@@ -10,6 +10,9 @@ use std::collections::BTreeMap;
 
 use engine::checks::{self, Request};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use serde_json::Value;
+
+use crate::finding::{Finding, quoted};
 
 /// Waives the step that it names as `REVISION/STEP`.
 pub const SKIP_ANNOTATION: &str = "sluice.dev/skip-check";
@@ -38,6 +41,19 @@ pub fn skip(check: &checks::CheckStatus, note: &str) -> BTreeMap<String, String>
 /// The annotation that clears the failure of `check`, and no later one.
 pub fn retry(check: &checks::CheckStatus) -> BTreeMap<String, String> {
     [(RETRY_ANNOTATION.into(), check.watch.since.to_string())].into()
+}
+
+/// Warns of a waiver that names no step, such as `true`.
+pub(crate) fn impossible_waiver(rollout: &Value) -> Option<Finding> {
+    let waiver = rollout["metadata"]["annotations"][SKIP_ANNOTATION].as_str()?;
+    let names_step = waiver.rsplit_once('/').is_some_and(|(_, step)| step.parse::<u32>().is_ok());
+    (!names_step).then(|| {
+        let message = format!(
+            "is {}, which skips nothing because it is not REVISION/STEP; use `sluice approve --skip-checks`",
+            quoted(waiver)
+        );
+        Finding::warning(format!("metadata.annotations.{SKIP_ANNOTATION}"), message)
+    })
 }
 
 #[cfg(test)]

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::{Baseline, ReadyPod, RejectedTime, Routed};
 use crate::checks::CheckReport;
 use crate::narrow;
-use crate::rollout::schema;
+use crate::schema;
 
 /// The checks of the current step, or of the last one that had any.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]

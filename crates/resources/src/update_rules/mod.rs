@@ -2,7 +2,6 @@
 //!
 //! A Rollout and a StatefulsetRollout take the same four. [`UpdateRules::parse`] reads them.
 
-pub(crate) mod label;
 mod selector;
 #[cfg(test)]
 mod tests;
@@ -16,7 +15,9 @@ use serde_json::Value;
 
 pub use self::selector::PodSelector;
 pub use self::validate::misplaced;
-use crate::rollout::count;
+use crate::finding::quoted;
+use crate::label;
+use crate::replicas::count;
 
 /// The names of the annotations.
 pub const ANNOTATIONS: [&str; 4] = [MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST, GROUP];
@@ -134,12 +135,4 @@ fn update_by(text: &str) -> Result<String, String> {
 fn group(text: &str) -> Result<String, String> {
     let name = engine::label::value(text);
     if name == text { Ok(name) } else { Err(format!("{} is no valid name", quoted(text))) }
-}
-
-/// A user's text for a message. An annotation may have 256 kB, and the message may go into a status.
-pub(crate) fn quoted(text: &str) -> String {
-    match text.char_indices().nth(80) {
-        Some((end, _)) => format!("{:?}…", &text[..end]),
-        None => format!("{text:?}"),
-    }
 }

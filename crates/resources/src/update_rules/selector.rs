@@ -5,7 +5,8 @@ use std::fmt;
 
 use kube::core::{Expression, Selector, SelectorExt};
 
-use super::{label, quoted};
+use crate::finding::quoted;
+use crate::label;
 
 /// A label selector with at least one requirement. It prints in the syntax that it is read from.
 #[derive(Clone, Debug, PartialEq, Eq)]

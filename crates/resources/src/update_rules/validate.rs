@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::{ANNOTATIONS, InvalidRule, MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST, UpdateRules};
 use crate::checks::{self, CHECK_ANNOTATION};
 use crate::finding::{Finding, FindingKind};
-use crate::rollout::WorkloadRef;
+use crate::step_check;
 use crate::structural::suggestion;
 
 /// Checks a StatefulsetRollout.
@@ -20,37 +20,6 @@ pub(crate) fn statefulset_rollout(rollout: &Value) -> Vec<Finding> {
     let mut findings = check(rollout, no_choice, ordered_ready(&spec["statefulset"]));
     findings.extend(misplaced(&spec["statefulset"], "spec.statefulset."));
     findings
-}
-
-/// Checks a Rollout. Without its `workload`, only the kind is judged.
-pub(crate) fn rollout(
-    rollout: &Value,
-    reference: Option<&WorkloadRef>,
-    workload: Option<&Value>,
-) -> Vec<Finding> {
-    let Some(reference) = reference else { return check(rollout, None, None) };
-    let WorkloadRef { kind, name, .. } = reference;
-    let no_choice = match (reference.group(), kind.as_str()) {
-        ("apps", "Deployment") => Some(
-            "a Deployment's ReplicaSets do that; use a StatefulSet with the update strategy OnDelete"
-                .to_owned(),
-        ),
-        // A release switches it to OnDelete.
-        ("apps", "DaemonSet") => None,
-        _ => workload.filter(|it| it["spec"]["updateStrategy"]["type"] != "OnDelete").map(|_| {
-            format!(
-                "{kind} {name} is updated by a partition; first set its spec.updateStrategy to \
-                 `{{type: OnDelete}}` while no release runs"
-            )
-        }),
-    };
-    let no_effect = match (reference.group(), kind.as_str()) {
-        ("apps", "StatefulSet") => workload.and_then(ordered_ready),
-        _ => Some(format!(
-            "it is for a StatefulSet of apps/v1; set maxUnavailable in the strategy of {kind} {name}"
-        )),
-    };
-    check(rollout, no_choice, no_effect)
 }
 
 /// Warns of the annotations on an object that is no rollout. `path` leads to it, and is empty or ends with a dot.
@@ -78,7 +47,11 @@ fn as_labels(object: &Value, path: &str) -> Vec<Finding> {
 }
 
 /// `no_choice` says why Sluice cannot choose the Pods, and `no_effect` why it cannot set their pace.
-fn check(rollout: &Value, no_choice: Option<String>, no_effect: Option<String>) -> Vec<Finding> {
+pub(crate) fn check(
+    rollout: &Value,
+    no_choice: Option<String>,
+    no_effect: Option<String>,
+) -> Vec<Finding> {
     let invalid = UpdateRules::read(rollout).err().into_iter().flatten();
     let mut findings: Vec<Finding> = invalid.map(Finding::from).collect();
     if let Some(why) = no_choice {
@@ -100,11 +73,11 @@ fn check(rollout: &Value, no_choice: Option<String>, no_effect: Option<String>) 
     findings.extend(keys.filter_map(|(key, _)| misspelt(key)));
     findings.extend(as_labels(rollout, ""));
     findings.extend(checks::impossible_name(rollout));
-    findings.extend(checks::impossible_waiver(rollout));
+    findings.extend(step_check::impossible_waiver(rollout));
     findings
 }
 
-fn ordered_ready(statefulset: &Value) -> Option<String> {
+pub(crate) fn ordered_ready(statefulset: &Value) -> Option<String> {
     (statefulset["spec"]["podManagementPolicy"] != "Parallel").then(|| {
         "under OrderedReady (the default) Pods always go one at a time; create the StatefulSet with \
          `podManagementPolicy: Parallel`"

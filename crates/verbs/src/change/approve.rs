@@ -4,8 +4,8 @@ use cluster::Front;
 use engine::front::Style;
 use engine::front::rollout::{Phase, StepState};
 use engine::reason::Reason;
+use resources::progress::Share;
 use resources::progress::{BatchReleaseProgress, Reported, RolloutProgress};
-use resources::rollout::traffic::Share;
 use resources::rollout::{BatchRelease, Rollout};
 use serde_json::json;
 

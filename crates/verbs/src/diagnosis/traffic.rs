@@ -2,8 +2,9 @@
 
 use engine::reason::Reason;
 use engine::traffic::{Targets, TrafficStatus};
+use resources::progress::Share;
 use resources::rollout::Rollout;
-use resources::rollout::traffic::{self, Share};
+use resources::rollout::traffic;
 
 use super::next::NextSteps;
 use crate::state::RolloutState;

@@ -4,7 +4,7 @@ use cluster::Kind;
 use engine::front::Style;
 use engine::quantity::step_size;
 use resources::progress::BatchReleaseProgress;
-use resources::rollout::traffic::Share;
+use resources::progress::Share;
 use resources::rollout::{Rollout, StepPause, StepPlan};
 use serde::Serialize;
 

@@ -2,13 +2,14 @@
 
 use cluster::workload::hand_back::is_aborted;
 use cluster::{Front, Kind};
-use engine::front::rollout::{BatchMessage, Phase, Reason, StepState};
+use engine::explain::BatchDetails;
+use engine::front::rollout::{Phase, Reason, StepState};
 use jiff::Timestamp;
 use resources::group::GroupStatus;
+use resources::progress::Share;
 use resources::progress::{BatchReleaseProgress, Reported, RolloutProgress};
 use resources::rejection::RejectedStatus;
 use resources::rollout::Rollout;
-use resources::rollout::traffic::Share;
 use resources::statefulset_rollout::pod_version;
 use serde::Serialize;
 use serde_json::Value;
@@ -165,7 +166,7 @@ impl StepsSummary {
             )
         } else {
             let held = held(&status).and_then(|it| it.known_reason());
-            waits_for(&state, canary.batch.as_ref(), held)
+            waits_for(&state, status.details.batch.as_ref(), held)
         };
         let is_released = canary.observed_workload_generation.unwrap_or(0) >= counted.generation;
         let summary = Self {
@@ -309,13 +310,13 @@ impl StepsSummary {
 }
 
 /// What it waits for; for Pods, with what its BatchRelease says of them.
-fn waits_for(state: &RolloutState, batch: Option<&BatchMessage>, held: Option<Reason>) -> String {
+fn waits_for(state: &RolloutState, batch: Option<&BatchDetails>, held: Option<Reason>) -> String {
     let why = match state {
         RolloutState::Updating(step) if held == Some(Reason::CheckInconclusive) => {
             return format!("the checks of step {step}, before more Pods move");
         }
         RolloutState::Updating(step) | RolloutState::Approved(step) => {
-            batch.filter(|it| i64::from(it.step) == *step).and_then(|it| it.detail.as_ref())
+            batch.filter(|it| i64::from(it.step) == *step).and_then(|it| it.message.as_ref())
         }
         _ => None,
     };
@@ -404,18 +405,14 @@ mod tests {
 
     #[test]
     fn adds_the_batch_releases_detail_for_the_current_step() {
-        let check = |state: &RolloutState, said: &str, expect: &str| {
-            assert_eq!(waits_for(state, BatchMessage::parse(said).as_ref(), None), expect);
+        let check = |state: &RolloutState, said: Option<&str>, expect: &str| {
+            let batch = BatchDetails { step: 2, ready: false, message: said.map(str::to_owned) };
+            assert_eq!(waits_for(state, Some(&batch), None), expect);
         };
-        let said =
-            "BatchRelease is at state Upgrading, rollout-id web-v2, step 2, web-x is not ready";
+        let said = Some("web-x is not ready");
         let updating = RolloutState::Updating(2);
         check(&updating, said, "the Pods of step 2: web-x is not ready");
-        check(
-            &updating,
-            "BatchRelease is at state Upgrading, rollout-id a, step 2",
-            "the Pods of step 2",
-        );
+        check(&updating, None, "the Pods of step 2");
         check(&RolloutState::Updating(1), said, "the Pods of step 1");
         check(&RolloutState::Approval(2), said, "an approval of step 2");
     }

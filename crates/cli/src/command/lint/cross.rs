@@ -4,7 +4,7 @@ use cluster::Kind;
 use engine::front::Style;
 use engine::quantity::IntOrPercent;
 use resources::Finding;
-use resources::rollout::traffic::Share;
+use resources::progress::Share;
 use resources::rollout::{Rollout, StepPause, StepPlan, WorkloadRef, settings_of, to_stored};
 use serde_json::Value;
 use verbs::facts::kind;

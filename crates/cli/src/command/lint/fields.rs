@@ -130,7 +130,7 @@ fn count(object: &Value, path: &str, findings: &mut Vec<Finding>) {
     let reported = findings.iter().any(|it| it.path == path);
     if !value.is_null()
         && !reported
-        && let Err(error) = resources::rollout::count(value)
+        && let Err(error) = resources::replicas::count(value)
     {
         let quoted = value.as_str().is_some_and(|text| text.parse::<u32>().is_ok());
         let remedy = if quoted { "; leave out the quotes" } else { "" };

@@ -3,7 +3,7 @@
 use engine::analysis::{Exception, Forecast, Routing, Spec, StepShape, forecast};
 use engine::front::Style;
 use resources::checks::{CHECK_ANNOTATION, KIND, RolloutCheck};
-use resources::rollout::traffic::Share;
+use resources::progress::Share;
 use serde::Serialize;
 use serde_json::Value;
 use verbs::view::plan::StepView;

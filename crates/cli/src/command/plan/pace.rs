@@ -69,7 +69,7 @@ fn own_order(kind: Option<Kind>) -> &'static str {
 
 /// A number of Pods, or a share of them, in a field that has a default.
 fn count(value: &Value, default: IntOrPercent) -> IntOrPercent {
-    resources::rollout::count(value).unwrap_or(default)
+    resources::replicas::count(value).unwrap_or(default)
 }
 
 /// `maxSurge` and `maxUnavailable` of a Deployment: of a release in between, as they were before it.

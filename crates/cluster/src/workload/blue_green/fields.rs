@@ -3,7 +3,7 @@
 use engine::front::batch_release::{Availability, Rolling};
 use engine::mover::surge::Opening;
 use engine::quantity::IntOrPercent;
-use resources::rollout::IntOrString;
+use resources::replicas::IntOrString;
 use resources::rollout::names::{CONTROL_INFO, HELD_SURGE, ORIGINAL_DEPLOYMENT_STRATEGY};
 use serde_json::{Map, Value, json};
 

@@ -16,7 +16,7 @@ use engine::mover::replica_sets::Bounds;
 use engine::mover::window::with_surge;
 use engine::quantity::IntOrPercent;
 use jiff::SignedDuration;
-use resources::rollout::IntOrString;
+use resources::replicas::IntOrString;
 use resources::rollout::names::{
     CONTROL_INFO, CONTROLLED_BY_ADVANCED, HELD_MAX_UNAVAILABLE, IN_PROGRESSING,
     INITIAL_AVAILABILITY, ORIGINAL_MAX_UNAVAILABLE, ORIGINAL_MIN_READY, ORIGINAL_PROGRESS_DEADLINE,

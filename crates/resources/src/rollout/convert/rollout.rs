@@ -6,8 +6,8 @@ use serde_json::{Value, json};
 
 use super::ConvertError;
 use super::shape::{Fields, annotate, annotation};
+use crate::replicas::count;
 use crate::rollout::names::{ROLLING_STYLE, TRAFFIC_ROUTING};
-use crate::rollout::replicas::count;
 
 /// v1alpha1 to v1beta1.
 pub(super) fn up(mut root: Fields<'_>) -> Result<(), ConvertError> {

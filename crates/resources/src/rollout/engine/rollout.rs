@@ -11,13 +11,13 @@ use serde_json::{Map, Value, json};
 use super::super::batch_release::{BatchRelease, ReleasePlanSpec};
 use super::super::names::{PAUSED, PLAN_HASH, ROLLBACK_IN_BATCH, ROLLOUT_FINALIZER};
 use super::super::plan::{StepPause, StepPlan, plan_hash, release_plan_hash};
-use super::super::replicas::IntOrString;
 use super::super::rollout::Rollout;
 use super::super::rollout_status::{CanaryStatus, RolloutCondition, RolloutStatus};
 use super::super::{blue_green, traffic};
 use super::style::ReleaseStyle;
 use super::{narrow, says_true, times};
 use crate::finding::{Finding, FindingKind};
+use crate::replicas::IntOrString;
 use crate::statefulset_rollout::PROGRESS_DEADLINE_SECONDS;
 use crate::step_check::CheckStatus;
 
@@ -96,6 +96,7 @@ pub fn engine_rollout_status(status: &RolloutStatus) -> inner::Status {
         canary: status.release().map(canary_in),
         inherited_replicas: status.inherited_replicas.map(narrow),
         stable_nodes: status.stable_nodes.map(narrow),
+        details: status.current_details(),
         share: status.traffic_share.as_ref().map(Into::into),
         traffic_warnings: status.traffic_warnings.iter().map(Into::into).collect(),
         domain: status.domain.clone(),
@@ -169,6 +170,7 @@ pub fn rollout_status(
         traffic_warnings: status.traffic_warnings.iter().map(Into::into).collect(),
         inherited_replicas: status.inherited_replicas.map(i64::from),
         stable_nodes: status.stable_nodes.map(i64::from),
+        details: None,
         domain: status.domain.clone(),
         last_domain: status.last_domain.clone(),
         group: status.group.as_ref().map(Into::into),
@@ -185,6 +187,7 @@ pub fn rollout_status(
         slack_message: kept.slack_message,
         rest: kept.rest,
     }
+    .with_details(&status.details)
 }
 
 fn canary_out(canary: &inner::Canary, before: Option<&CanaryStatus>) -> CanaryStatus {
@@ -252,6 +255,7 @@ pub fn written_release(release: &BatchRelease, rollout: &Rollout) -> inner::Owne
         last_progress: status.last_progress_time,
         stuck: condition(&status.conditions, "Stuck", "True").is_some(),
         held: held(&status.conditions),
+        details: status.current_details(),
         baseline: super::batch_release::baseline(&status),
         surplus: condition(&status.conditions, "Surplus", "True")
             .or_else(|| condition(&status.conditions, "StrategyBatching", "True"))

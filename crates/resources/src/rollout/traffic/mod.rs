@@ -7,7 +7,6 @@ mod dropped;
 mod ingress;
 mod rules;
 mod shape;
-mod share;
 mod status;
 mod step;
 mod targets;
@@ -25,12 +24,11 @@ pub use self::rules::{
     COOKIE_HEADER, Header, HeaderChanges, PathMatch, PathMatchType, RequestMatch, StepRules,
     ValueMatch, ValueMatchType,
 };
-pub use self::share::Share;
 pub use self::status::{TrafficShare, TrafficStatus, TrafficWarning};
 use super::names::TRAFFIC_ROUTING;
-use super::replicas::count;
 use super::rollout::{CanaryStep, CanaryStrategy, Rollout};
 use crate::finding::{Finding, FindingKind, Severity};
+use crate::replicas::count;
 
 /// What the names of the canary Service and the canary Ingress add to those of the user's.
 pub const CANARY_SUFFIX: &str = "-canary";

@@ -13,7 +13,7 @@ use crate::rollout::schema;
 /// What a release has changed about Services and routes.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[schemars(transform = schema::status)]
+#[schemars(transform = crate::schema::status)]
 pub struct TrafficStatus {
     /// The stable Service.
     pub service: String,
@@ -48,11 +48,11 @@ pub struct TrafficStatus {
     pub rules_of_step: Option<i64>,
     /// Since when the objects have said all this. The grace period counts from here.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(schema_with = "schema::date_time")]
+    #[schemars(schema_with = "crate::schema::date_time")]
     pub applied_time: Option<Timestamp>,
     /// Since when they have said it without a Gateway's confirmation.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(schema_with = "schema::date_time")]
+    #[schemars(schema_with = "crate::schema::date_time")]
     pub unconfirmed_time: Option<Timestamp>,
     /// The HTTPRoute's generation before the release changed it. A status of an older one is ignored.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -62,7 +62,7 @@ pub struct TrafficStatus {
 /// Where the requests for the Service go that fit no match, by the observed routes, selectors and ready Pods.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
-#[schemars(transform = schema::status)]
+#[schemars(transform = crate::schema::status)]
 pub struct TrafficShare {
     /// Percent that reach the revision that is being released.
     pub updated: i64,
@@ -88,7 +88,7 @@ pub struct TrafficShare {
 /// Something about the Services or routes that may hurt, and holds nothing up.
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq, JsonSchema)]
 #[serde(default)]
-#[schemars(transform = schema::status)]
+#[schemars(transform = crate::schema::status)]
 pub struct TrafficWarning {
     /// A machine-readable reason.
     pub reason: String,

@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::shape::Shape;
 use super::{CANARY_SUFFIX, not_served};
 use crate::finding::Finding;
-use crate::update_rules::label::{is_dns_label, is_dns_name};
+use crate::label::{is_dns_label, is_dns_name};
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]

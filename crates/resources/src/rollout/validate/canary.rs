@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::view::View;
 use crate::finding::Finding;
-use crate::update_rules::label;
+use crate::label;
 
 pub(super) const PATCH: &str = "spec.strategy.canary.patchPodTemplateMetadata";
 

@@ -9,6 +9,7 @@ mod release;
 mod rollout;
 mod steps;
 mod update;
+mod update_rules;
 mod view;
 
 use serde_json::Value;

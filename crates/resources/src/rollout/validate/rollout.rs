@@ -8,12 +8,12 @@ use serde_json::Value;
 use super::view::View;
 use super::{ValidationContext, canary, steps, workload};
 use crate::finding::{Finding, Severity};
+use crate::replicas::count;
 use crate::rollout::convert::Version;
 use crate::rollout::names::{ROLLING_STYLE, TRAFFIC_ROUTING};
-use crate::rollout::replicas::count;
 use crate::rollout::spec::{BLUE_GREEN, CANARY, CanaryStrategy};
 use crate::rollout::{blue_green, traffic};
-use crate::{slack, update_rules};
+use crate::slack;
 
 pub(super) fn check(view: &View<'_>, context: &ValidationContext<'_>, out: &mut Vec<Finding>) {
     workload(view.at(view.workload_path()), view.workload_path(), context.rules, out);
@@ -33,7 +33,7 @@ pub(super) fn check(view: &View<'_>, context: &ValidationContext<'_>, out: &mut 
     }
     conflict(view, context, out);
     slack::check_annotations(view.annotation(slack::CHANNEL), view.annotation(slack::LEVEL), out);
-    out.extend(update_rules::validate::rollout(
+    out.extend(super::update_rules::findings(
         view.root,
         view.workload().as_ref(),
         context.workload,

@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 use super::ValidationOptions;
 use super::view::View;
 use crate::finding::{Finding, FindingKind};
+use crate::replicas::count;
 use crate::rollout::convert::Version;
-use crate::rollout::replicas::count;
 
 const REPLICAS: &str = "replicas must be positive number, or a percentage with \
                         \"0%\" < canaryReplicas <= \"100%\"";

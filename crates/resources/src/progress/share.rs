@@ -40,7 +40,10 @@ pub struct Share {
 
 impl Share {
     fn of(rollout: &Rollout, split: Split) -> Self {
-        let rules = split.rules_of.map(|step| super::rules(rollout, step)).unwrap_or_default();
+        let rules = split
+            .rules_of
+            .map(|step| crate::rollout::traffic::rules(rollout, step))
+            .unwrap_or_default();
         Self {
             weight: split.weight,
             matches: rules.matches.iter().map(ToString::to_string).collect(),
@@ -69,7 +72,11 @@ impl Share {
 
     /// That of each step; `None` for one that is not routed. Empty if the Rollout routes no traffic.
     pub fn of_steps(rollout: &Rollout) -> Vec<Option<Self>> {
-        let steps = super::read(rollout).ok().flatten().map(|spec| spec.steps).unwrap_or_default();
+        let steps = crate::rollout::traffic::read(rollout)
+            .ok()
+            .flatten()
+            .map(|spec| spec.steps)
+            .unwrap_or_default();
         steps.into_iter().map(|split| Some(Self::of(rollout, split?))).collect()
     }
 

@@ -1,6 +1,6 @@
 //! What Kubernetes accepts as the key and the value of a label.
 
-use super::quoted;
+use crate::finding::quoted;
 
 const LONGEST_NAME: usize = 63;
 const LONGEST_PREFIX: usize = 253;
