@@ -1,6 +1,5 @@
 //! Classifies rollouts of all resources by whether they need a person.
 
-use engine::explain::PodProblem;
 use engine::front::{batch_release, rollout, statefulset_rollout};
 use jiff::Timestamp;
 use kube::ResourceExt;
@@ -41,7 +40,7 @@ struct Signs<'a> {
     /// The last change of state, or the last progress.
     changed: Option<Timestamp>,
     blocked_since: Option<Timestamp>,
-    message: &'a str,
+    has_fault: bool,
     warnings: &'a [Warning],
 }
 
@@ -57,7 +56,7 @@ impl RolloutActivity {
         Self::by_percent(all, rollout).timed(&Signs {
             changed: stopped.and_then(|it| it.since).max(status.last_progress),
             blocked_since: status.blocked().and_then(|it| it.since),
-            message: &all.reason,
+            has_fault: status.details.fault.is_some(),
             warnings: &all.warnings,
         })
     }
@@ -72,7 +71,7 @@ impl RolloutActivity {
         Self::by_steps(all).timed(&Signs {
             changed: status.canary.as_ref().and_then(|it| it.since),
             blocked_since: status.blocked().or(status.stuck()).and_then(|it| it.since),
-            message: &all.waits_for,
+            has_fault: status.details.fault.is_some(),
             warnings: &all.warnings,
         })
     }
@@ -85,7 +84,7 @@ impl RolloutActivity {
         Self::by_batches(all, release).timed(&Signs {
             changed: status.ready_since.or(status.last_progress),
             blocked_since: None,
-            message: &all.message,
+            has_fault: status.details.fault.is_some(),
             warnings: &all.warnings,
         })
     }
@@ -94,9 +93,7 @@ impl RolloutActivity {
         let silent_since = signs.warnings.iter().find_map(|it| it.silent_since);
         match self {
             _ if self.needs_operator() && silent_since.is_some() => (Self::Stuck, silent_since),
-            Self::Moving if PodProblem::reports_failed_start(signs.message) => {
-                (Self::Stuck, signs.changed)
-            }
+            Self::Moving if signs.has_fault => (Self::Stuck, signs.changed),
             Self::Stuck => (self, signs.blocked_since.or(signs.changed)),
             Self::Approval => (self, signs.changed),
             Self::Unready | Self::Paused | Self::Moving | Self::Idle => (self, None),

@@ -7,17 +7,23 @@
 //! movers and Pod health, and a `cause.rs` in each front.
 
 mod cause;
+mod details;
+mod fault;
 mod pod;
 mod remedy;
+mod stranded;
 
 use std::fmt;
 
 use jiff::Timestamp;
 
 use crate::reason::Reason;
-pub use cause::{Cause, Pacing};
-pub use pod::PodProblem;
+pub use cause::{Cause, Pacing, ReplicaSetWait};
+pub use details::{BatchDetails, Details, HeldBy, StatusDetails, StrandedDetails};
+pub use fault::PodFault;
+pub use pod::{NotPassing, PodProblem};
 pub use remedy::Remedy;
+pub use stranded::StrandedPods;
 
 /// A cause, the object it concerns, since when, and what to do about it.
 #[derive(Clone, Debug, PartialEq, Eq)]

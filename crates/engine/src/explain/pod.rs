@@ -4,22 +4,9 @@ use std::fmt;
 
 use jiff::Timestamp;
 
-use crate::account::{PodState, Slot};
-use crate::discovery::NotPassing;
+use super::PodFault;
 use crate::health::Probation;
 use crate::world::{CreateFailure, Pod, PodPhase, Trouble};
-
-/// The reasons, or their beginnings, that the kubelet and the scheduler give for a Pod that cannot start.
-const FAILED_STARTS: [&str; 6] = [
-    "ErrImage",
-    "ImagePullBackOff",
-    "InvalidImageName",
-    "CreateContainer",
-    "CrashLoopBackOff",
-    "Unschedulable",
-];
-const EXITED: &str = "ended with exit code";
-const NOT_CREATED: &str = "cannot be created";
 
 /// A Pod that a rollout waits for. Reads as `Pod web-3 is not ready: ImagePullBackOff (node n1)`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -78,12 +65,7 @@ impl PodProblem {
 
     /// A Pod that the API server refuses to create.
     pub fn not_created(failure: &CreateFailure) -> Box<Self> {
-        Box::new(Self {
-            name: String::new(),
-            node: None,
-            symptom: Symptom::NotCreated(failure.clone()),
-            before_exit: None,
-        })
+        Self::new("", None, Symptom::NotCreated(failure.clone()))
     }
 
     /// The Pod's name; empty if it could not be created.
@@ -96,12 +78,14 @@ impl PodProblem {
         matches!(self.symptom, Symptom::Failing { .. } | Symptom::NotCreated(_))
     }
 
-    /// Whether a status message tells of a Pod that will not start by waiting.
-    ///
-    /// Before the deadline no field of a status says so, and reading the Pods of every rollout would make
-    /// `sluice list` slow. This only sorts that list; nothing is decided by it.
-    pub fn reports_failed_start(message: &str) -> bool {
-        FAILED_STARTS.iter().chain(&[EXITED, NOT_CREATED]).any(|words| message.contains(words))
+    /// Why the Pod will not start by waiting.
+    pub fn fault(&self) -> Option<PodFault> {
+        match &self.symptom {
+            Symptom::Failing { trouble, .. } => PodFault::of_reason(&trouble.reason),
+            Symptom::Exited { .. } => Some(PodFault::Crashing),
+            Symptom::NotCreated(_) => Some(PodFault::NotCreated),
+            _ => None,
+        }
     }
 
     /// Whether it waits for an init container.
@@ -119,23 +103,20 @@ impl PodProblem {
         }
     }
 
-    pub(crate) fn of_slot(slot: &Slot<'_>) -> Box<Self> {
-        let symptom = match (slot.state, slot.pod) {
-            (_, None) => Symptom::Missing,
-            (PodState::Evicting | PodState::Terminating, Some(pod)) => {
-                Symptom::terminating(pod, slot.overdue)
-            }
-            _ if slot.available && slot.discovered == Some(false) => {
-                Symptom::Undiscovered(slot.not_passing.clone())
-            }
-            (_, Some(pod)) => return Self::of(pod),
-        };
-        Box::new(Self {
-            name: slot.name.clone(),
-            node: slot.pod.and_then(|pod| pod.node.clone()),
-            symptom,
-            before_exit: None,
-        })
+    pub(crate) fn missing(name: &str) -> Box<Self> {
+        Self::new(name, None, Symptom::Missing)
+    }
+
+    pub(crate) fn terminating(pod: &Pod, overdue: bool) -> Box<Self> {
+        Self::new(&pod.name, pod.node.clone(), Symptom::terminating(pod, overdue))
+    }
+
+    pub(crate) fn undiscovered(pod: &Pod, why: Option<NotPassing>) -> Box<Self> {
+        Self::new(&pod.name, pod.node.clone(), Symptom::Undiscovered(why))
+    }
+
+    fn new(name: &str, node: Option<String>, symptom: Symptom) -> Box<Self> {
+        Box::new(Self { name: name.to_owned(), node, symptom, before_exit: None })
     }
 
     pub(super) fn is_ready(&self) -> bool {
@@ -149,7 +130,7 @@ impl PodProblem {
 impl Symptom {
     fn of(pod: &Pod) -> Self {
         if pod.is_lost() {
-            return Self::NodeDown(crate::stranded::cause(pod));
+            return Self::NodeDown(super::stranded::cause(pod));
         }
         match (pod.trouble.as_ref().or(pod.warning.as_deref()), pod.ready_since, &pod.restart) {
             (Some(trouble), ..) => {
@@ -194,7 +175,7 @@ impl fmt::Display for PodProblem {
         }
         match &self.symptom {
             Symptom::NotCreated(failure) => {
-                write!(f, "Pods {NOT_CREATED}: {}", failure.message)
+                write!(f, "Pods cannot be created: {}", failure.message)
             }
             Symptom::Missing => write!(f, "does not exist yet"),
             Symptom::Terminating => write!(f, "is terminating{node}"),
@@ -220,7 +201,10 @@ impl fmt::Display for PodProblem {
                 write!(f, "is not ready: it waits for init container {container}{node}")
             }
             Symptom::Exited { container, exit_code } => {
-                write!(f, "is not ready after container {container} {EXITED} {exit_code}{node}")
+                write!(
+                    f,
+                    "is not ready after container {container} ended with exit code {exit_code}{node}"
+                )
             }
             Symptom::Gated(gate) => {
                 write!(f, "is not ready: it waits for readiness gate {gate}{node}")
@@ -245,5 +229,20 @@ impl fmt::Display for PodProblem {
             }
             None => Ok(()),
         }
+    }
+}
+
+/// Why a service does not list a Pod as passing.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NotPassing {
+    pub(crate) service: String,
+    /// `None` if the Pod has no instance.
+    pub(crate) check: Option<String>,
+}
+
+impl fmt::Display for NotPassing {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let check = self.check.as_deref().unwrap_or("not registered");
+        write!(f, "{check} in service {}", self.service)
     }
 }

@@ -2,7 +2,7 @@
 
 use engine::front::batch_release::{BatchState, ConditionKind, Control, Phase, is_held, original};
 use engine::front::rollout::{
-    self, Action, OwnedRelease, Pause, Policy, ReleasePhase, ReleasePlan, Step, StepRollout,
+    self, Action, OwnedRelease, Pause, Policy, ReleasePhase, ReleasePlan, RolloutInput, Step,
     StepState, UpdatedPods, WorkloadSummary,
 };
 use engine::quantity::IntOrPercent;
@@ -27,7 +27,7 @@ pub(crate) fn back_in_batches(kind: Kind) -> bool {
 /// A Rollout over a cluster.
 pub(crate) struct Led {
     pub(crate) cluster: Cluster,
-    pub(crate) rollout: StepRollout,
+    pub(crate) rollout: RolloutInput,
     pub(crate) status: rollout::Status,
     wake: Option<Timestamp>,
     labelled: bool,
@@ -65,7 +65,7 @@ pub(crate) fn led(kind: Kind, replicas: u32, sizes: &[IntOrPercent]) -> Led {
     cluster.led = true;
     cluster.release.deleted = true;
     let steps = sizes.iter().map(|size| Step { replicas: *size, pause: Pause::Approval });
-    let rollout = StepRollout {
+    let rollout = RolloutInput {
         namespace: "shop".into(),
         name: "web".into(),
         generation: 1,
@@ -173,6 +173,7 @@ impl Led {
             stuck: false,
             domain: status.domains.current.clone(),
             last_domain: status.domains.last.clone(),
+            details: status.details.clone(),
             held: status.condition(ConditionKind::Progressing).and_then(|it| {
                 let reason = Some(it.reason).filter(|reason| reason.blocks() && !it.holds)?;
                 Some((reason, it.message.clone()))

@@ -1,8 +1,9 @@
 //! Worlds in a line, and what comes out of them in a line.
 
+use engine::explain::StatusDetails;
 use engine::front::rollout::{
     Action, BatchState, Canary, Condition, ConditionKind, Decision, OwnedRelease, Pause, Phase,
-    Policy, Reason, ReleasePhase, ReleasePlan, RolloutSettings, Status, Step, StepRollout,
+    Policy, Reason, ReleasePhase, ReleasePlan, RolloutInput, RolloutSettings, Status, Step,
     StepState, UpdatedPods, WorkloadSummary, World, decide,
 };
 use engine::quantity::IntOrPercent::{self, Percent};
@@ -23,8 +24,8 @@ pub(crate) fn steps(sizes: &[IntOrPercent]) -> Vec<Step> {
     sizes.iter().map(|replicas| Step { replicas: *replicas, pause: Pause::Approval }).collect()
 }
 
-pub(crate) fn rollout() -> StepRollout {
-    StepRollout {
+pub(crate) fn rollout() -> RolloutInput {
+    RolloutInput {
         namespace: "shop".to_owned(),
         name: "web".to_owned(),
         generation: 2,
@@ -92,6 +93,7 @@ pub(crate) fn healthy() -> World {
         inherited_replicas: None,
         domain: None,
         last_domain: None,
+        details: StatusDetails(None),
         group: None,
         stable_nodes: None,
         rejected: None,
@@ -168,6 +170,7 @@ pub(crate) fn rolling(step: u32, state: StepState) -> World {
         inherited_replicas: None,
         domain: None,
         last_domain: None,
+        details: StatusDetails(None),
         group: None,
         stable_nodes: None,
         rejected: None,
@@ -242,6 +245,7 @@ pub(crate) fn release(step: u32, moved: u32) -> OwnedRelease {
         updated_ready: moved,
         domain: None,
         last_domain: None,
+        details: StatusDetails(None),
         observed_rollout_id: "v2".to_owned(),
         message: String::new(),
         held: None,

@@ -1,10 +1,11 @@
 //! The progress of a `BatchRelease`.
 
+use engine::explain::Details;
 use engine::front::batch_release::{BatchState, ConditionKind, Phase};
 use jiff::Timestamp;
 use serde_json::Value;
 
-use super::{Conditions, Reported, positive, status_of};
+use super::{Conditions, Reported, older_status, positive, status_of};
 use crate::narrow;
 use crate::rollout::{BatchRelease, BatchReleaseStatus};
 
@@ -16,6 +17,8 @@ pub struct BatchReleaseProgress {
     pub phase: Option<Reported<Phase>>,
     pub message: String,
     pub conditions: Conditions<ConditionKind>,
+    /// What the messages say, as data.
+    pub details: Details,
     /// The domain that is being updated, under `sluice.dev/update-by`.
     pub domain: Option<String>,
     /// The batch that is under way or comes first. From 1, like a Rollout's step; it is stored from 0.
@@ -60,6 +63,10 @@ impl From<&BatchReleaseStatus> for BatchReleaseProgress {
             phase: Reported::read(&status.phase),
             message: status.message.clone(),
             conditions: status.conditions.as_slice().into(),
+            details: status
+                .current_details()
+                .0
+                .map_or_else(|| older_status::details(&status.message, None), |it| *it),
             domain: status.domain.clone(),
             batch: batch.current_batch.saturating_add(1),
             batch_state: Reported::read(&batch.batch_state),

@@ -1,14 +1,17 @@
 //! The progress of a `Rollout`.
 
 use engine::checks::CheckStatus;
-use engine::front::rollout::{BatchMessage, ConditionKind, Phase, StepState};
+use engine::explain::Details;
+use engine::front::rollout::{ConditionKind, Phase, StepState};
 use engine::reason::Reason;
 use engine::rejection::Rejection;
 use engine::traffic::{EffectiveShare, Split, TrafficStatus};
 use jiff::Timestamp;
 use serde_json::Value;
 
-use super::{Condition, Conditions, Reported, Stranded, non_empty, positive, status_of};
+use super::{
+    Condition, Conditions, Reported, Stranded, non_empty, older_status, positive, status_of,
+};
 use crate::group::GroupStatus;
 use crate::narrow;
 use crate::rollout::traffic::TrafficWarning;
@@ -22,6 +25,8 @@ pub struct RolloutProgress {
     pub phase: Option<Reported<Phase>>,
     pub message: String,
     pub conditions: Conditions<ConditionKind>,
+    /// What the messages say, as data.
+    pub details: Details,
     /// The domain that is being updated, under `sluice.dev/update-by`.
     pub domain: Option<String>,
     /// Whose turn it is, under `sluice.dev/group`.
@@ -58,8 +63,6 @@ pub struct CanaryProgress {
     pub updated: u32,
     /// Those of them that are ready.
     pub updated_ready: u32,
-    /// What its BatchRelease reported last.
-    pub batch: Option<BatchMessage>,
 }
 
 impl RolloutProgress {
@@ -94,7 +97,7 @@ impl RolloutProgress {
 
     /// The Pods that the condition `PodsStranded` names, or else a block by Nodes.
     pub fn stranded(&self) -> Option<Stranded> {
-        Stranded::read(self.conditions.if_true(ConditionKind::PodsStranded).or(self.blocked())?)
+        Stranded::read(about_nodes(&self.conditions)?, &self.details)
     }
 
     /// The condition `Blocked`, if it is true.
@@ -126,11 +129,13 @@ impl RolloutProgress {
 
 impl From<&RolloutStatus> for RolloutProgress {
     fn from(status: &RolloutStatus) -> Self {
+        let conditions = status.conditions.as_slice().into();
         Self {
             observed_generation: positive(status.observed_generation),
             phase: Reported::read(&status.phase),
             message: status.message.clone(),
-            conditions: status.conditions.as_slice().into(),
+            details: details(status, &conditions),
+            conditions,
             domain: status.domain.clone(),
             group: status.group.clone(),
             rejected: status.rejected.as_ref().map(Into::into),
@@ -156,7 +161,22 @@ impl From<&CanaryStatus> for CanaryProgress {
             since: canary.last_update_time,
             updated: narrow(canary.canary_replicas),
             updated_ready: narrow(canary.canary_ready_replicas),
-            batch: BatchMessage::parse(&canary.message),
         }
     }
+}
+
+fn about_nodes(all: &Conditions<ConditionKind>) -> Option<&Condition<ConditionKind>> {
+    all.if_true(ConditionKind::PodsStranded).or(all.if_true(ConditionKind::Blocked))
+}
+
+fn details(status: &RolloutStatus, conditions: &Conditions<ConditionKind>) -> Details {
+    if let Some(details) = status.current_details().0 {
+        return *details;
+    }
+    let nodes = about_nodes(conditions).map(|it| it.message.as_str());
+    let of_release = status.release().map_or("", |it| &it.message);
+    let held =
+        conditions.if_true(ConditionKind::Blocked).or(conditions.if_true(ConditionKind::Stuck));
+    let message = held.map_or(of_release, |it| &it.message);
+    Details { batch: older_status::batch(of_release), ..older_status::details(message, nodes) }
 }

@@ -1,12 +1,12 @@
 //! The progress of a `StatefulsetRollout`.
 
-use engine::account::PodState;
 use engine::checks::CheckStatus;
 use engine::explain::Details;
 use engine::front::statefulset_rollout::{ConditionKind, Phase};
 use engine::history::ReleaseHistory;
 use engine::reason::Reason;
 use engine::rejection::Rejection;
+use engine::world::PodState;
 use jiff::Timestamp;
 use serde_json::Value;
 

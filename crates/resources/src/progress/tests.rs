@@ -1,6 +1,6 @@
-use engine::account::PodState;
 use engine::front::{batch_release, rollout, statefulset_rollout};
 use engine::reason::Reason;
+use engine::world::PodState;
 use serde_json::{Value, json};
 
 use super::Reported::{Known, Unknown};
@@ -144,4 +144,27 @@ fn rejects_a_field_of_the_wrong_type() {
     assert!(RolloutProgress::read(&object).is_err());
     assert!(StatefulsetRolloutProgress::read(&object).is_err());
     assert!(BatchReleaseProgress::read(&object).is_err());
+}
+
+#[test]
+fn details_count_only_beside_their_messages_and_are_worth_no_write() {
+    use engine::explain::{Details, PodFault, StatusDetails};
+
+    use crate::rollout::engine::rollout::{engine_rollout_status, rollout_status};
+
+    let details = Details { fault: Some(PodFault::Crashing), ..Details::default() };
+    let decided = rollout::Status {
+        canary: Some(rollout::Canary { message: "any words".into(), ..rollout::Canary::default() }),
+        details: StatusDetails(Some(details.clone().into())),
+        ..rollout::Status::default()
+    };
+    let mut stored = rollout_status(&decided, None, engine::front::Style::Partition);
+    let mut written = json!(stored);
+    assert_eq!(rollout(&written).details, details);
+
+    written["canaryStatus"]["message"] = json!("Pod web-1 is not ready: ErrImagePull");
+    assert_eq!(rollout(&written).details.fault, Some(PodFault::ImageUnavailable));
+
+    stored.details = None;
+    assert_eq!(decided.change(&engine_rollout_status(&stored)), batch_release::Change::None);
 }

@@ -2,12 +2,11 @@
 //!
 //! A status must survive the round trip unchanged, or every reconcile would write it again.
 
-use engine::account::{PodRow, PodState};
 use engine::front::statefulset_rollout as inner;
-use engine::front::statefulset_rollout::{Build, PercentRollout};
+use engine::front::statefulset_rollout::{Build, StatefulsetRolloutInput};
 use engine::quantity::Percent;
 use engine::reason::Reason;
-use engine::world::{Applied, Uid};
+use engine::world::{Applied, PodRow, PodState, Uid};
 use jiff::SignedDuration;
 use kube::ResourceExt;
 use serde_json::Value;
@@ -30,10 +29,10 @@ const SHORT_ROWS_FROM: usize = 100;
 /// Converts the spec for the engine, and builds the desired StatefulSet.
 pub fn engine_rollout(
     resource: &StatefulsetRollout,
-) -> Result<(PercentRollout, Desired), DesiredError> {
+) -> Result<(StatefulsetRolloutInput, Desired), DesiredError> {
     let desired = desired(resource)?;
     let spec = &resource.spec;
-    let rollout = PercentRollout {
+    let rollout = StatefulsetRolloutInput {
         namespace: desired.namespace().to_owned(),
         name: resource.name_any(),
         uid: Uid(resource.uid().unwrap_or_default()),

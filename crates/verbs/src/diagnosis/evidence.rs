@@ -3,8 +3,8 @@
 use cluster::cached::event::{self, CachedEvent};
 use cluster::cached::replica_set::replica_failure;
 use cluster::{FIELD_MANAGER, Front};
-use engine::explain::PodProblem;
-use engine::health::crash_loop;
+use engine::explain::{Details, PodProblem};
+use engine::health_check::crash_loop;
 use jiff::Timestamp;
 use resources::progress::BatchReleaseProgress;
 use serde_json::Value;
@@ -19,8 +19,6 @@ use crate::warning::Warning;
 pub(super) struct Evidence {
     events: Vec<CachedEvent>,
     pub(super) problem: Option<Box<PodProblem>>,
-    /// The cluster's reason for that problem, such as `CrashLoopBackOff`.
-    reason: Option<String>,
     /// Whether a Pod of the update revision cannot start. A failed probe is not enough: that is normal at first.
     pub(super) update_fails: bool,
     /// Whether a Pod keeps restarting, even if it is ready right now.
@@ -68,11 +66,8 @@ impl Evidence {
         let update_fails = refused.is_some()
             || pods.iter().any(|pod| pod.revision == workload.update && pod.trouble.is_some());
         let problem = problems.into_iter().flatten().min_by_key(|it| !it.is_error());
-        let pod =
-            problem.as_ref().and_then(|it| workload.pods.iter().find(|pod| pod.name == it.name()));
         Self {
             events,
-            reason: pod.and_then(|it| Some(it.trouble.as_ref()?.reason.clone())),
             update_fails,
             crash_loop: crash_loop(&workload.namespace, &workload.pods, now).is_some(),
             problem,
@@ -85,14 +80,19 @@ impl Evidence {
     }
 
     /// The problem in words, unless it is `reported` already. A starting Pod only counts if the rollout is `idle`.
-    pub(super) fn cause(&self, reported: &str, idle: bool, warnings: &[Warning]) -> Option<String> {
+    pub(super) fn cause(
+        &self,
+        reported: &str,
+        details: &Details,
+        idle: bool,
+        warnings: &[Warning],
+    ) -> Option<String> {
         let problem = self.problem.as_ref().filter(|it| idle || it.is_error())?;
         // A status may be one restart behind, or name another Pod with the same fault. Only that of a
         // silent operator may be about a fault that is over.
         let is_alike = warnings.iter().all(|it| it.silent_since.is_none())
-            && PodProblem::reports_failed_start(reported)
-            && (reported.contains(&format!("Pod {} ", problem.name()))
-                || self.reason.as_ref().is_some_and(|it| reported.contains(&format!(": {it}"))));
+            && details.fault.is_some()
+            && (details.pod.as_deref() == Some(problem.name()) || details.fault == problem.fault());
         Some(problem.to_string()).filter(|cause| !is_alike && !reported.contains(cause))
     }
 
@@ -143,6 +143,7 @@ fn last_writer<'a>(object: &'a Value, field: &str) -> Option<(Timestamp, &'a str
 
 #[cfg(test)]
 mod tests {
+    use engine::explain::PodFault;
     use engine::world::{NodeState, Pod, PodFields, PodPhase, Trouble};
 
     use super::*;
@@ -165,7 +166,7 @@ mod tests {
             created: Timestamp::UNIX_EPOCH,
             deletion: None,
             finalizers: Vec::new(),
-            trouble: Some(Trouble { reason: reason.clone(), message: "restarted 3 times".into() }),
+            trouble: Some(Trouble { reason, message: "restarted 3 times".into() }),
             warning: None,
             restart: None,
             init_container: None,
@@ -173,26 +174,23 @@ mod tests {
             node_state: NodeState::default(),
             was_ready: false,
         });
-        let evidence = Evidence {
-            problem: PodProblem::worst([&pod]),
-            reason: Some(reason),
-            ..Evidence::default()
-        };
+        let evidence = Evidence { problem: PodProblem::worst([&pod]), ..Evidence::default() };
         let silence = [Warning {
             reason: "OperatorSilent".into(),
             message: String::new(),
             silent_since: Some(Timestamp::UNIX_EPOCH),
             command: None,
         }];
-        for (reported, is_new) in [
-            ("Pod web-1 is not ready: CrashLoopBackOff: restarted 2 times", false),
-            ("Pod web-1 is not ready after container app ended with exit code 1", false),
-            ("Pod web-2 is not ready: CrashLoopBackOff: restarted 3 times", false),
-            ("Pod web-10 is not ready: Unschedulable", true),
-            ("Pod web-1 is not ready (node a)", true),
+        for (name, fault, is_new) in [
+            ("web-1", Some(PodFault::Crashing), false),
+            ("web-1", Some(PodFault::Misconfigured), false),
+            ("web-2", Some(PodFault::Crashing), false),
+            ("web-10", Some(PodFault::Unschedulable), true),
+            ("web-1", None, true),
         ] {
-            assert_eq!(evidence.cause(reported, false, &[]).is_some(), is_new, "{reported}");
-            assert!(evidence.cause(reported, false, &silence).is_some(), "{reported}");
+            let reported = Details { pod: Some(name.to_owned()), fault, ..Details::default() };
+            assert_eq!(evidence.cause("", &reported, false, &[]).is_some(), is_new, "{reported:?}");
+            assert!(evidence.cause("", &reported, false, &silence).is_some(), "{reported:?}");
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The commands for holds from outside the workload: Nodes, the group, and refused evictions.
 
 use cluster::Kind;
-use engine::explain::{ObjectName, Remedy};
+use engine::explain::{Details, HeldBy};
 use engine::quantity::IntOrPercent;
 use engine::reason::Reason;
 use engine::world::{Budget, BudgetLimit};
@@ -11,28 +11,27 @@ use serde_json::{Value, json};
 use super::next::NextSteps;
 use crate::facts::kind;
 use crate::facts::workload::WorkloadFacts;
-use crate::group;
 
 impl NextSteps<'_> {
-    /// `object` is the rollout for kubectl, and `message` says what holds it.
+    /// `object` is the rollout for kubectl.
     pub(super) fn outside(
         &mut self,
         object: &str,
         reason: Option<Reason>,
-        message: &str,
+        details: &Details,
         workload: &WorkloadFacts,
     ) {
         if reason == Some(Reason::EvictionRefused) {
-            let guards = match message.contains("ValidatingAdmissionPolicy") {
+            let guards = match details.held_by == Some(HeldBy::AdmissionPolicy) {
                 true => "validatingadmissionpolicies",
                 false => "validatingwebhookconfigurations,mutatingwebhookconfigurations",
             };
             self.get("find what refuses the eviction, which is tried again by itself", guards);
         }
-        self.turn(object, message);
+        self.turn(object, details);
         if self.found.stranded().is_some() {
             self.get("see which Nodes to repair, uncordon or replace", "nodes");
-            self.make_room(message, workload);
+            self.make_room(details, workload);
         }
     }
 
@@ -41,13 +40,13 @@ impl NextSteps<'_> {
     }
 
     /// Raises the limit that stranded Pods use up. [`Self::lift`] does that for the annotations.
-    fn make_room(&mut self, message: &str, workload: &WorkloadFacts) {
+    fn make_room(&mut self, details: &Details, workload: &WorkloadFacts) {
         let why = "let one more Pod be down";
-        if offers(message, Remedy::FixNodesOrWidenBudget, workload)
+        if details.held_by == Some(HeldBy::Budget)
             && let Some(budget) = workload.budgets.first().map(|it| &it.budget)
         {
             self.patch(why, &format!("pdb/{}", budget.name), &widened(budget));
-        } else if offers(message, Remedy::FixNodesOrRaiseMaxUnavailable, workload) {
+        } else if details.held_by == Some(HeldBy::Workload) {
             let limit = json!({"maxUnavailable": down(workload) + 1});
             let is_flat = workload.kind == Kind::CloneSet
                 && workload.raw["apiVersion"] == "apps.kruise.io/v1alpha1";
@@ -57,34 +56,16 @@ impl NextSteps<'_> {
         }
     }
 
-    fn turn(&mut self, object: &str, message: &str) {
+    fn turn(&mut self, object: &str, details: &Details) {
         let found = self.found;
-        let Some(group) = group::status(&found.raw) else { return };
-        let Some((before, _)) = message.split_once(&format!("in group {} ", group.name)) else {
-            return;
-        };
-        // The member that is down need not be the one whose turn it is.
-        let down = before.rsplit_once("all Pods of ").map(|(_, member)| member.trim_end());
-        if let Some(member) = down.or(group.turn_of_another(&found.name)) {
-            let command = found.commands.sluice(&found.namespace, &["get", member]);
-            self.push("see the member that it waits for", command);
-        }
+        let Some(member) = &details.member else { return };
+        let command = found.commands.sluice(&found.namespace, &["get", member]);
+        self.push("see the member that it waits for", command);
         self.kubectl(
             "leave the group and go on beside the others",
             &["annotate", object, &format!("{GROUP}-")],
         );
     }
-}
-
-/// Whether a status's message has this remedy.
-pub(super) fn offers(message: &str, remedy: Remedy, workload: &WorkloadFacts) -> bool {
-    let object = ObjectName {
-        kind: "".into(),
-        namespace: workload.namespace.as_str().into(),
-        name: workload.name.as_str().into(),
-        container: None,
-    };
-    message.contains(&remedy.text(&object))
 }
 
 /// How many Pods the workload lacks.

@@ -130,7 +130,7 @@ pub async fn percent(
     }
     if let Some(workload) = &facts.workload {
         next.unblock(reason, workload);
-        next.outside(&found.argument(), reason, &all.reason, workload);
+        next.outside(&found.argument(), reason, &status.details, workload);
         let (history, current) = (facts.history(), facts.current());
         if current != facts.stable() {
             next.abort(workload, &history, current, is_failure(reason, &evidence));
@@ -138,7 +138,7 @@ pub async fn percent(
             next.undo(workload, &history, current);
         }
         next.inspect(workload, &evidence);
-        next.lift(&found.argument(), &all.reason, workload);
+        next.lift(&found.argument(), reason, &status.details, workload);
     }
     if remedy == Some(Remedy::RollBackOrRetry) && facts.held().is_none() {
         next.advance("try again once the cause is fixed", "retry");
@@ -152,7 +152,12 @@ pub async fn percent(
     let blocked = all.blocked.as_ref().map_or("", |it| it.message.as_str());
     let reported = format!("{} {blocked}", all.reason);
     view.diagnosis = Diagnosis {
-        cause: evidence.cause(&reported, reason == Some(Reason::Completed), &all.warnings),
+        cause: evidence.cause(
+            &reported,
+            &status.details,
+            reason == Some(Reason::Completed),
+            &all.warnings,
+        ),
         notes: reverted
             .into_iter()
             .chain(rolling_back.map(|it| it.message.clone()))
@@ -168,6 +173,7 @@ pub async fn percent(
 pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFacts) -> StepsView {
     let evidence = Evidence::read(session, found, facts.workload.as_mut()).await;
     let mut view = StepsView::of(facts);
+    let status = RolloutProgress::of(&facts.rollout);
     let all = &mut view.summary;
     all.warnings.extend(operator_silence(session, &found.namespace).await);
 
@@ -204,7 +210,7 @@ pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFac
     if let Some(workload) = &facts.workload {
         let reason = all.blocked.as_ref().and_then(Blocked::known_reason);
         next.unblock(reason, workload);
-        next.outside(&rollout, reason, &reported, workload);
+        next.outside(&rollout, reason, &status.details, workload);
         let (history, current) = (facts.history(), workload.revision_of(workload.template()));
         if all.state.is_in_progress() {
             next.abort(workload, &history, current, is_failure(reason, &evidence));
@@ -225,12 +231,12 @@ pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFac
             next.undo(workload, &history, current);
         }
         next.inspect(workload, &evidence);
-        next.lift(&rollout, &reported, workload);
+        next.lift(&rollout, reason, &status.details, workload);
     }
     next.leave_routing(&facts.rollout, all);
     next.checks(all.check.as_ref());
     next.rejected();
-    if group::kept_after_rollback(&RolloutProgress::of(&facts.rollout)).is_some() {
+    if group::kept_after_rollback(&status).is_some() {
         next.advance(GIVE_UP_TURN, "retry");
     }
     if all.paused && all.blocked.is_some() {
@@ -249,7 +255,12 @@ pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFac
         _ => {}
     }
     view.diagnosis = Diagnosis {
-        cause: evidence.cause(&reported, all.state == RolloutState::Healthy, &all.warnings),
+        cause: evidence.cause(
+            &reported,
+            &status.details,
+            all.state == RolloutState::Healthy,
+            &all.warnings,
+        ),
         notes,
         next,
     };

@@ -1,6 +1,6 @@
 //! Checks the goals of a Rollout or a standalone BatchRelease.
 
-use engine::front::rollout::{BatchState, StepState};
+use engine::front::rollout::StepState;
 use resources::progress::RolloutProgress;
 use resources::rollout::Rollout;
 use serde_json::Value;
@@ -171,7 +171,7 @@ fn has_share(rollout: &Rollout, all: &StepsSummary, step: i64, unready: Unready)
 }
 
 fn is_batch_ready(rollout: &Rollout) -> bool {
-    RolloutProgress::of(rollout).canary.and_then(|it| it.batch?.state) == Some(BatchState::Ready)
+    RolloutProgress::of(rollout).details.batch.is_some_and(|it| it.ready)
 }
 
 /// The stranded Pods that the operator has ended the current step without.

@@ -89,7 +89,7 @@ pub(super) fn advance(
         let held = held.filter(|it| {
             !(matches!(why, Shortfall::Labelled { .. }) && it.reason().stops_deadline())
         });
-        waiting(world, &seen, why, held, mover.worst().or_else(|| worst(world, body, now)))
+        waiting(world, why, held, mover.worst().or_else(|| worst(world, body, now)))
     });
     let unready = restarts.map(Remark::from).or(unready);
     if let Some(remark) = unready.or_else(|| verified::confirm(world, status, body, wanted)) {
@@ -146,13 +146,11 @@ fn paused(
 
 fn waiting(
     world: &World,
-    status: &Status,
     lacks: Shortfall,
     hold: Option<Hold>,
     pod: Option<Box<PodProblem>>,
 ) -> Remark {
-    let (batch, of) = (status.current_batch + 1, world.release.batches.len());
-    let pending = |held, pod| ReleaseCause::BatchPending { batch, of, lacks, held, pod };
+    let pending = |held, pod| ReleaseCause::BatchPending { lacks, held, pod };
     let since = pod.as_ref().and_then(|pod| pod.since());
     let Some(hold) = hold else { return world.explain(pending(None, pod)).since(since) };
     // Name the Pod once, and only if the batch is waiting for Pods.

@@ -3,7 +3,9 @@
 use super::decision::Original;
 use super::min_ready::{Availability, SavedValuesError};
 use super::world::Rolling;
-use crate::explain::{Cause, PodProblem, causes, clause, listed, pods};
+use crate::explain::{
+    Cause, Details, Explanation, PodProblem, StatusDetails, causes, clause, listed, pods,
+};
 use crate::reason::Reason;
 use crate::world::Strategy;
 
@@ -89,10 +91,9 @@ causes! {
         "waiting for the controller of {object} to see generation {generation}";
     Held { cause: Cause } => cause.reason(),
         "{}", cause.text(object);
-    BatchPending {
-        batch: u32, of: usize, lacks: Shortfall, held: Option<Box<Cause>>, pod: Option<Box<PodProblem>>
-    } => held.as_deref().map_or(lacks.reason(), Cause::reason),
-        "batch {batch} of {of}: {}{}{}", lacks.text(object),
+    BatchPending { lacks: Shortfall, held: Option<Box<Cause>>, pod: Option<Box<PodProblem>> }
+        => held.as_deref().map_or(lacks.reason(), Cause::reason),
+        "{}{}{}", lacks.text(object),
         clause(held.as_ref().map(|cause| cause.text(object))), clause(pod.as_ref());
     RefusedBeforeRestart { message: String } => Reason::EvictionRefused, "{message}";
     Paused { updated: u32, target: u32 } => Reason::Paused,
@@ -174,4 +175,18 @@ fn strategy(original: Original) -> String {
             format!("RollingUpdate, maxSurge {max_surge} and maxUnavailable {max_unavailable}")
         }
     }
+}
+
+/// What a message says, as data. `stored` are the details of the stored message.
+pub(super) fn details(why: &Explanation<ReleaseCause>, stored: &StatusDetails) -> StatusDetails {
+    let details = match &why.cause {
+        ReleaseCause::RefusedBeforeRestart { .. } => return stored.clone(),
+        ReleaseCause::Held { cause } => Details::of(cause, why.remedy),
+        ReleaseCause::BatchPending { held, pod, .. } => {
+            let held = held.as_ref().map(|cause| Details::of(cause, why.remedy));
+            held.unwrap_or_default().with_pod(pod.as_deref())
+        }
+        _ => Details::default(),
+    };
+    StatusDetails(Some(details.into()))
 }

@@ -68,6 +68,7 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     announce(&mut status, world, progress.action.as_ref(), now);
     run_clock(&mut status, world, &progress, now);
     status.message = progress.remark.to_string();
+    status.details = cause::details(&progress.remark, &world.status.details);
     status.conditions = conditions(world, &status, &progress, now);
     let wake = wake(world, &status, &progress, early, now);
     Decision { status, action: progress.action, wake }

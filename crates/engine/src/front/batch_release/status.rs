@@ -4,8 +4,9 @@ use jiff::Timestamp;
 
 use super::world::TargetWorkload;
 use crate::account::announces_more;
+use crate::explain::StatusDetails;
+use crate::inputs::DomainRecord;
 use crate::names::names;
-use crate::order::DomainRecord;
 use crate::quantity::IntOrPercent;
 use crate::reason::Reason;
 use crate::world::Uid;
@@ -69,6 +70,8 @@ pub struct Status {
     pub plan_hash: String,
     /// `conditions`.
     pub conditions: Vec<Condition>,
+    /// `details`.
+    pub details: StatusDetails,
     /// `evicting`: UIDs of Pods whose eviction is about to be asked for, or was.
     pub evicting: Vec<Uid>,
     /// `domain` and `domainRecord`.

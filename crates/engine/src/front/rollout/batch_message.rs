@@ -1,65 +1,23 @@
-//! `canaryStatus.message`, which has the fixed form of OpenKruise Rollouts.
-//!
-//! It is the only place in a Rollout's status that has the state of the batch. A pipeline may not be allowed
-//! to read the BatchRelease, so `sluice status` gets the state from here.
-
-use std::fmt;
+//! A Rollout's copy of what its BatchRelease reports.
 
 use super::BatchState;
+use super::world::OwnedRelease;
+use crate::explain::BatchDetails;
 
-const START: &str = "BatchRelease is at state ";
-
-/// A Rollout's copy of what its BatchRelease reports.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct BatchMessage {
-    /// `None` before the first batch.
-    pub state: Option<BatchState>,
-    /// The id of the release.
-    pub rollout_id: String,
-    /// The batch, from 1.
-    pub step: u32,
-    /// Why the batch is not ready, and any surplus, in words.
-    pub detail: Option<String>,
+/// An unready batch reports why; a ready one reports only a surplus.
+pub(super) fn details(release: &OwnedRelease) -> BatchDetails {
+    let ready = release.batch_state == Some(BatchState::Ready);
+    let why = Some(&release.message).filter(|message| !ready && !message.is_empty());
+    let parts: Vec<&str> = why.into_iter().chain(&release.surplus).map(String::as_str).collect();
+    let message = (!parts.is_empty()).then(|| parts.join(", "));
+    BatchDetails { step: release.current_batch.saturating_add(1), ready, message }
 }
 
-impl BatchMessage {
-    /// `None` for a message of any other form.
-    pub fn parse(message: &str) -> Option<Self> {
-        let (state, rest) = message.strip_prefix(START)?.split_once(", rollout-id ")?;
-        let (rollout_id, rest) = rest.split_once(", step ")?;
-        let (step, detail) = match rest.split_once(", ") {
-            Some((step, detail)) => (step, Some(detail.to_owned())),
-            None => (rest, None),
-        };
-        let (state, rollout_id) = (BatchState::of(state), rollout_id.to_owned());
-        Some(Self { state, rollout_id, step: step.parse().ok()?, detail })
-    }
-}
-
-impl fmt::Display for BatchMessage {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { state, rollout_id, step, detail } = self;
-        let state = state.map(BatchState::name).unwrap_or_default();
-        write!(f, "{START}{state}, rollout-id {rollout_id}, step {step}")?;
-        detail.iter().try_for_each(|detail| write!(f, ", {detail}"))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn parses_what_it_prints() {
-        for (state, id, detail) in [
-            (None, "", None),
-            (Some(BatchState::Ready), "web-v2", None),
-            (Some(BatchState::Verifying), "web-v2", Some("3 updated, step 9, none ready")),
-        ] {
-            let (rollout_id, detail) = (id.to_owned(), detail.map(str::to_owned));
-            let message = BatchMessage { state, rollout_id, step: 2, detail };
-            assert_eq!(BatchMessage::parse(&message.to_string()), Some(message));
-        }
-        assert_eq!(BatchMessage::parse("BatchRelease is at state Ready"), None);
-    }
+/// `canaryStatus.message`, which has the fixed form of OpenKruise Rollouts.
+pub(super) fn text(release: &OwnedRelease) -> String {
+    let BatchDetails { step, message, .. } = details(release);
+    let state = release.batch_state.map(BatchState::name).unwrap_or_default();
+    let rest = message.map(|message| format!(", {message}")).unwrap_or_default();
+    let id = &release.observed_rollout_id;
+    format!("BatchRelease is at state {state}, rollout-id {id}, step {step}{rest}")
 }

@@ -7,6 +7,7 @@
 mod world;
 mod status;
 mod decision;
+mod details;
 mod cause;
 mod transitions;
 mod phase;
@@ -38,22 +39,21 @@ mod kstatus;
 
 pub use crate::front::batch_release::{BatchState, Change, Phase as ReleasePhase};
 pub use crate::reason::Reason;
-pub use batch_message::BatchMessage;
 pub use decision::{Action, Decision};
 pub use health::probation;
 pub use lost_nodes::{ACCEPT_LOST_NODES, LostNodes, NodeCoverage};
 pub use rejected::Rejected;
 pub use status::{Canary, Condition, ConditionKind, Finalising, Phase, Status, StepState};
 pub use world::{
-    Evidence, OwnedRelease, Pause, Policy, ReleasePlan, RolloutSettings, Step, StepRollout,
+    Evidence, OwnedRelease, Pause, Policy, ReleasePlan, RolloutInput, RolloutSettings, Step,
     UpdatedPods, WorkloadSummary, World,
 };
 
 use jiff::Timestamp;
 
 use crate::explain::{Explain, Explanation, Hold, ObjectName};
-use crate::front::Notice;
 use crate::group::Group;
+use crate::notice::Notice;
 use cause::{Awaited, Stage};
 
 /// Decides about one Rollout.
@@ -101,6 +101,7 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     notice::add_notices(&mut cx);
     finalise::close_step(&mut cx.status);
     kstatus::report(&mut cx);
+    cx.status.details.0 = details::of(&cx);
     let checkpoint = restore::checkpoint(&cx).filter(|_| cx.action.is_none());
     let inherited = check::open(&cx).is_some_and(|check| check.inherited_skip.is_some());
     Decision {

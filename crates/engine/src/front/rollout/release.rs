@@ -146,7 +146,7 @@ pub(super) fn read(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
         canary.canary_replicas = release.updated;
         canary.canary_ready_replicas = release.updated_ready;
     }
-    canary.message = message(release);
+    canary.message = super::batch_message::text(release);
     read_hash(cx, workload);
 }
 
@@ -159,18 +159,4 @@ pub(super) fn read_hash(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
     if begun && known && workload.is_at(&canary.canary_revision) {
         canary.pod_template_hash.clone_from(&workload.pod_template_hash);
     }
-}
-
-/// An unready batch reports why; a ready one reports only a surplus.
-fn message(release: &OwnedRelease) -> String {
-    let ready = release.batch_state == Some(BatchState::Ready);
-    let why = Some(&release.message).filter(|message| !ready && !message.is_empty());
-    let detail: Vec<&str> = why.into_iter().chain(&release.surplus).map(String::as_str).collect();
-    let message = super::BatchMessage {
-        state: release.batch_state,
-        rollout_id: release.observed_rollout_id.clone(),
-        step: release.current_batch.saturating_add(1),
-        detail: (!detail.is_empty()).then(|| detail.join(", ")),
-    };
-    message.to_string()
 }

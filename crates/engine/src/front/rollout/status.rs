@@ -6,6 +6,7 @@
 use jiff::Timestamp;
 
 use crate::checks::CheckStatus;
+use crate::explain::StatusDetails;
 use crate::front::batch_release::Change;
 use crate::group::GroupStatus;
 use crate::history::ReleaseHistory;
@@ -25,6 +26,8 @@ pub struct Status {
     pub message: String,
     /// In the order in which they last changed.
     pub conditions: Vec<Condition>,
+    /// `details`.
+    pub details: StatusDetails,
     /// The release; `None` before the workload was seen.
     pub canary: Option<Canary>,
     /// `history`: the revisions that finished.

@@ -6,6 +6,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use crate::checkpoint::Checkpoint;
 use crate::checks::Checks;
+use crate::explain::StatusDetails;
 use crate::front::Style;
 use crate::front::batch_release::Baseline;
 use crate::front::batch_release::{BatchState, Phase as ReleasePhase};
@@ -24,7 +25,7 @@ use super::{NodeCoverage, Rejected};
 #[derive(Clone, Debug, PartialEq)]
 pub struct World {
     /// The resource.
-    pub rollout: StepRollout,
+    pub rollout: RolloutInput,
     /// Its status, as read; a user may have written into it.
     pub status: Status,
     /// The workload that it names; `None` while there is none.
@@ -78,7 +79,7 @@ impl Evidence {
 
 /// A Rollout as it was written.
 #[derive(Clone, Debug, PartialEq)]
-pub struct StepRollout {
+pub struct RolloutInput {
     /// Namespace.
     pub namespace: String,
     /// Name.
@@ -285,6 +286,8 @@ pub struct OwnedRelease {
     pub message: String,
     /// The BatchRelease's message when more Pods run the new revision than the batch's target.
     pub surplus: Option<String>,
+    /// `status.details`.
+    pub details: StatusDetails,
     /// Where its release started.
     pub baseline: Option<Baseline>,
     /// Reason and message of the Progressing condition, if the BatchRelease is waiting for someone else to

@@ -31,17 +31,17 @@ pub mod repeat;
 
 pub use decision::Decision;
 pub use status::{Condition, ConditionKind, Phase, Status};
-pub use world::{Build, PercentRollout, Rollback, VersionLeak, World};
+pub use world::{Build, Rollback, StatefulsetRolloutInput, VersionLeak, World};
 
 use jiff::Timestamp;
 
 use crate::account::Account;
-use crate::action::Action;
+use crate::action::PodAction;
 use crate::budget;
 use crate::checks::CheckStatus;
 use crate::explain::Explanation;
+use crate::inputs::DomainRecord;
 use crate::mover::{MoveContext, Mover, refusal};
-use crate::order::DomainRecord;
 use crate::reason::Reason;
 use crate::world::Claim;
 use report::conditions;
@@ -81,7 +81,7 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
 struct Assessment {
     phase: Phase,
     why: Explanation<PhaseCause>,
-    action: Option<Action>,
+    action: Option<PodAction>,
 }
 
 impl Assessment {
@@ -89,7 +89,7 @@ impl Assessment {
         Self { phase, why, action: None }
     }
 
-    fn act(why: Explanation<PhaseCause>, action: Action) -> Self {
+    fn act(why: Explanation<PhaseCause>, action: PodAction) -> Self {
         Self { phase: Phase::InProgress, why, action: Some(action) }
     }
 }
@@ -121,8 +121,9 @@ fn step(world: &World, now: Timestamp) -> Decision {
     if early.is_some() {
         assessment.action = None;
     }
-    let victims = assessment.action.as_ref().map(Action::victims).unwrap_or_default();
-    status.domains = context.map(|it| DomainRecord::after(&it, victims)).unwrap_or_default();
+    let victims = assessment.action.as_ref().map(PodAction::victims).unwrap_or_default();
+    status.domains =
+        context.map(|it| DomainRecord::after(it.inputs, it.account, victims)).unwrap_or_default();
     turn::record(&mut status, world, !victims.is_empty());
     announce(&mut status, world, assessment.action.as_ref(), now);
     status.paused = assessment.phase == Phase::Paused;
@@ -130,6 +131,7 @@ fn step(world: &World, now: Timestamp) -> Decision {
     status.deleted = given_up && assessment.why.reason() == Reason::StatefulSetDeleted;
     status.phase = Some(assessment.phase);
     status.reason = assessment.why.to_string();
+    status.details = report::details(world, &assessment.why, now);
     status.reason_code = Some(assessment.why.reason());
     history::record(&mut status, world, account.as_ref());
     let roll_back =
@@ -218,7 +220,7 @@ fn assess(
 }
 
 /// Keeps the StatefulSet controller from continuing a failed rollout.
-fn given_up(world: &World, context: Option<&MoveContext<'_>>) -> Option<Action> {
+fn given_up(world: &World, context: Option<&MoveContext<'_>>) -> Option<PodAction> {
     let (workload, context) = (world.workload.as_ref()?, context?);
     let ours = workload.claim == Claim::Ours && !workload.terminating;
     let known = workload.observed_generation >= workload.generation;

@@ -6,11 +6,10 @@ use jiff::Timestamp;
 
 use super::cause::PhaseCause;
 use super::{Condition, ConditionKind, Phase, Status, World, ungated};
-use crate::account::{Account, PodRow, PodState, Slot};
-use crate::explain::{Explain, Explanation, pods};
+use crate::account::{Account, Slot};
+use crate::explain::{Details, Explain, Explanation, StatusDetails, StrandedPods, pods};
 use crate::reason::Reason;
-use crate::stranded::StrandedPods;
-use crate::world::Uid;
+use crate::world::{PodRow, PodState, Uid};
 
 /// The rows of `status.Pods`, from the account and what the rows said before.
 ///
@@ -131,4 +130,26 @@ pub(super) fn completed(
         PhaseCause::Reached { updated, replicas, percent }
     };
     cause.about(account.workload.clone())
+}
+
+/// What the reason and the conditions say, as data.
+pub(super) fn details(
+    world: &World,
+    why: &Explanation<PhaseCause>,
+    now: Timestamp,
+) -> StatusDetails {
+    let details = match &why.cause {
+        PhaseCause::Stored { .. } => {
+            let Some(stored) = world.status.details.0.clone() else { return StatusDetails(None) };
+            Details { stranded: None, ..*stored }
+        }
+        PhaseCause::Held { cause } => Details::of(cause, why.remedy),
+        PhaseCause::NoProgress { pod, annotation, .. } => Details {
+            annotations: Vec::from_iter(annotation.map(str::to_owned)),
+            ..Details::default().with_pod(pod.as_deref())
+        },
+        _ => Details::default(),
+    };
+    let lasting = StrandedPods::lasting(&world.pods, now).map(|it| it.details());
+    StatusDetails(Some(Details { stranded: lasting.or(details.stranded), ..details }.into()))
 }

@@ -4,15 +4,16 @@ use jiff::Timestamp;
 
 use super::Build;
 use super::repeat::Memory;
-use crate::account::{PodRow, announces_more};
+use crate::account::announces_more;
 use crate::checks::CheckStatus;
+use crate::explain::StatusDetails;
 use crate::front::batch_release::Change;
 use crate::group::GroupStatus;
 use crate::history::ReleaseHistory;
+use crate::inputs::DomainRecord;
 use crate::names::names;
-use crate::order::DomainRecord;
 use crate::reason::Reason;
-use crate::world::{Applied, Uid};
+use crate::world::{Applied, PodRow, Uid};
 
 names!(
     /// Where a rollout stands: `status.phase`.
@@ -78,6 +79,8 @@ pub struct Status {
     pub observed_generation: i64,
     /// `conditions`.
     pub conditions: Vec<Condition>,
+    /// `details`.
+    pub details: StatusDetails,
     /// `updateRevision`.
     pub update_revision: String,
     /// `stableRevision`: what the Pods ran when this rollout began.

@@ -101,6 +101,7 @@ pub fn engine_release_status(status: &BatchReleaseStatus) -> inner::Status {
         verified_batch: status.verified_batch.map(narrow),
         scaled: status.scaled_since_ready,
         failing: status.update_failing,
+        details: status.current_details(),
     }
 }
 
@@ -152,8 +153,10 @@ pub fn release_status(status: &inner::Status, resource: &BatchRelease) -> BatchR
         verified_batch: status.verified_batch.map(i64::from),
         scaled_since_ready: status.scaled,
         update_failing: status.failing,
+        details: None,
         rest: before.rest,
     }
+    .with_details(&status.details)
 }
 
 fn condition_out(condition: &inner::Condition) -> RolloutCondition {
@@ -293,6 +296,7 @@ mod tests {
             verified_batch: Some(0),
             scaled: true,
             failing: true,
+            details: engine::explain::StatusDetails(None),
             baseline: Some(inner::Baseline {
                 replicas: 10,
                 approved: engine::quantity::IntOrPercent::Percent(20),

@@ -23,7 +23,7 @@ use crate::step_check::CheckStatus;
 
 /// Converts the spec for the engine. `rival` names another Rollout that already manages the
 /// workload.
-pub fn engine_rollout(resource: &Rollout, rival: Option<String>) -> inner::StepRollout {
+pub fn engine_rollout(resource: &Rollout, rival: Option<String>) -> inner::RolloutInput {
     let spec = &resource.spec;
     let annotations = resource.metadata.annotations.as_ref();
     let style = spec.style();
@@ -40,7 +40,7 @@ pub fn engine_rollout(resource: &Rollout, rival: Option<String>) -> inner::StepR
         Err(Finding { path, message, .. }) => plan = Err(format!("{path}: {message}")),
     }
     let threshold = plan.as_ref().ok().and_then(|plan| plan.failure_threshold);
-    inner::StepRollout {
+    inner::RolloutInput {
         namespace: resource.namespace().unwrap_or_default(),
         name: resource.name_any(),
         generation: resource.metadata.generation.unwrap_or(0),

@@ -105,6 +105,7 @@ fn full_status() -> inner::Status {
             started_revision: Some("v2".into()),
         }),
         awaited_at_replicas: 4,
+        details: engine::explain::StatusDetails(None),
         rollback_generation: 2,
         rejected: inner::repeat::Memory {
             record: Some(inner::repeat::Rejected {
@@ -141,7 +142,7 @@ fn what_is_asked_for_reaches_the_engine() {
     let (rollout, desired) = engine_rollout(&resource()).unwrap();
     assert_eq!(
         rollout,
-        PercentRollout {
+        StatefulsetRolloutInput {
             namespace: "default".into(),
             name: "tester".into(),
             uid: "u-1".into(),
