@@ -9,7 +9,6 @@
 
 mod pace;
 pub mod queue;
-mod state;
 mod backoff;
 pub mod metrics;
 mod gates;

@@ -11,6 +11,7 @@ use cluster::observe::orphans::{Orphan, orphans};
 use cluster::{
     ApiClient, Clock, Event, Events, Front, KruiseManager, Leadership, Subject, Trigger,
 };
+use engine::event::EventReason;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt};
@@ -25,8 +26,8 @@ use crate::inbox::{self, Inbox, InboxSender};
 use crate::metrics::Gauges;
 use crate::outbox::Outbox;
 use crate::queue::Queue;
+use crate::reconcile::state::ReconcileState;
 use crate::reconcile::{Finished, Reconciled, reconcile};
-use crate::state::ReconcileState;
 
 /// The lease was lost. Another replica may be acting, so this one must stop.
 #[derive(Debug, Error)]
@@ -280,7 +281,7 @@ impl LoopState {
         for orphan in found.difference(&self.orphans) {
             let note = orphan.text();
             warn!(workload = %orphan.workload, "{note}");
-            let (reason, action) = ("ReleaseGone".to_owned(), "Hold".to_owned());
+            let (reason, action) = (EventReason::ReleaseGone.name().to_owned(), "Hold".to_owned());
             let event = Event { warning: true, reason, action, note };
             // There is no status to store this in; each new leader finds the orphans again.
             let (outbox, about) = (&self.reconciler.outbox, (&orphan.workload).into());

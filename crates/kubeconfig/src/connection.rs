@@ -7,26 +7,7 @@ use kube::Client;
 use crate::profile::Profile;
 use crate::renewal::Renewer;
 use crate::transport::Transport;
-use crate::{Environment, Error, Source};
-
-/// Who uses the client.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Mode {
-    /// A plug-in shares the command's terminal, and requests wait for it.
-    Command,
-    /// A plug-in gets no input, and its messages are dropped. If it is slow, requests fail and
-    /// say so, while it runs on.
-    Service,
-}
-
-/// How to read a [`Source`].
-#[derive(Clone)]
-pub struct Options {
-    pub mode: Mode,
-    /// By default the current one.
-    pub context: Option<String>,
-    pub environment: Environment,
-}
+use crate::{Error, Options, Source};
 
 /// A client for one cluster. It repeats a request only after a 401; other retries are the caller's.
 pub struct Connection {

@@ -8,7 +8,7 @@ use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio::time::Instant;
 
-use crate::plugin::TIME_LIMIT;
+use crate::options::TIME_LIMIT;
 
 #[derive(Clone, Default)]
 pub(crate) struct Credentials {

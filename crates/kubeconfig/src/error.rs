@@ -5,7 +5,7 @@
 
 use std::process::ExitStatus;
 
-use crate::plugin::TIME_LIMIT;
+use crate::options::TIME_LIMIT;
 
 /// Why a cluster can't be used.
 #[derive(Clone, Debug, thiserror::Error)]

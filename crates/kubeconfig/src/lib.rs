@@ -11,6 +11,7 @@ mod connection;
 mod credentials;
 mod environment;
 mod error;
+mod options;
 mod plugin;
 mod profile;
 mod proxy;
@@ -20,7 +21,8 @@ mod source;
 mod transport;
 mod user;
 
-pub use connection::{Connection, Mode, Options};
+pub use connection::Connection;
 pub use environment::Environment;
 pub use error::{Error, PluginFault, Problem};
+pub use options::{Mode, Options};
 pub use source::Source;

@@ -13,11 +13,10 @@ use tokio::io::AsyncReadExt;
 use tokio::process::{Child, Command};
 
 use crate::credentials::{Credentials, Identity, Lifetime, bearer};
+use crate::options::TIME_LIMIT;
 use crate::source::{given, given_path};
 use crate::{Error, Mode, PluginFault, Problem};
 
-/// For a plug-in that no person attends.
-pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(120);
 const OUTPUT_LIMIT: u64 = 1 << 20;
 
 #[derive(PartialEq)]

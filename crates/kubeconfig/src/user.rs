@@ -12,7 +12,8 @@ use secrecy::ExposeSecret;
 use tower::{BoxError, Layer, ServiceExt};
 
 use crate::credentials::{Credentials, Identity, basic, bearer};
-use crate::plugin::{Plugin, TIME_LIMIT};
+use crate::options::TIME_LIMIT;
+use crate::plugin::Plugin;
 use crate::source::{content, given, given_path, is_pipe};
 use crate::{Error, Mode, Problem};
 

@@ -28,3 +28,6 @@ pub mod manifests;
 pub use error::Error;
 pub use flags::Flags;
 pub use run::run;
+
+/// The name of the ServiceAccount, roles, Deployment and PodDisruptionBudget.
+const NAME: &str = "sluice";

@@ -428,7 +428,7 @@ pub const OWNERSHIP: &[Rule] = &[
         group: "rbac.authorization.k8s.io",
         resource: "clusterroles",
         verbs: &["get"],
-        name: Some(crate::manifests::NAME),
+        name: Some(crate::NAME),
         why: "make it the owner of the webhook configurations, so that they go at uninstall",
     },
     Rule {

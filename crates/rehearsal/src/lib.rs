@@ -12,6 +12,7 @@ pub mod harness;
 mod error;
 mod options;
 mod manifests;
+mod embedded;
 mod snapshot;
 mod input;
 mod group;

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use resources::update_rules::UpdateRules;
 use serde_json::{Value, json};
 use simcluster::behaviour::affinity::asks_for;
-use simcluster::behaviour::node::LOST;
 
 use crate::Rehearsal;
+use crate::embedded::node;
 use crate::manifests::text;
 
 const ZONES: [&str; 3] = ["zone-a", "zone-b", "zone-c"];
@@ -64,29 +64,6 @@ fn with_places(rehearsal: &Rehearsal, mut nodes: Vec<Value>) -> Vec<Value> {
         }
     }
     nodes
-}
-
-/// What scheduling and domains need of a live Node.
-pub(crate) fn copy(live: &Value) -> Value {
-    let mut conditions = live["status"]["conditions"].as_array().into_iter().flatten();
-    let ready =
-        conditions.find(|it| it["type"] == "Ready").map_or("True", |it| text(&it["status"]));
-    let mut node = node(text(&live["metadata"]["name"]), &live["metadata"]["labels"], ready);
-    node["spec"] = live.get("spec").cloned().unwrap_or_else(|| json!({}));
-    if ready == "Unknown" {
-        node["metadata"]["annotations"] = json!({LOST: "true"});
-    }
-    node
-}
-
-fn node(name: &str, labels: &Value, ready: &str) -> Value {
-    json!({
-        "apiVersion": "v1",
-        "kind": "Node",
-        "metadata": {"name": name, "uid": format!("node-{name}"), "labels": labels},
-        "spec": {},
-        "status": {"conditions": [{"type": "Ready", "status": ready}]},
-    })
 }
 
 /// Nodes in three zones, which are also the domains of `sluice.dev/update-by`.

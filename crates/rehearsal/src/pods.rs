@@ -88,25 +88,6 @@ pub(crate) fn revision(pod: &Value) -> &str {
     label(CONTROLLER_REVISION_HASH).or_else(|| label(POD_TEMPLATE_HASH)).unwrap_or_default()
 }
 
-/// A live Pod for the embedded kubelet, which expects each container's status in the spec's order
-/// and with the spec's image.
-pub(crate) fn copy(mut pod: serde_json::Value) -> serde_json::Value {
-    pod["metadata"].as_object_mut().map(|it| it.remove("managedFields"));
-    let containers = pod["spec"]["containers"].as_array().cloned().unwrap_or_default();
-    if let Some(statuses) =
-        pod.pointer_mut("/status/containerStatuses").and_then(|it| it.as_array_mut())
-    {
-        let place = |status: &serde_json::Value| {
-            containers.iter().position(|it| it["name"] == status["name"])
-        };
-        statuses.sort_by_key(place);
-        for (status, container) in statuses.iter_mut().zip(&containers) {
-            status["image"] = container["image"].clone();
-        }
-    }
-    pod
-}
-
 /// The Pod without what other controllers would have to do for it. `None` if it needs none of them.
 pub(crate) fn simplified(pod: &Value) -> Option<Value> {
     let mut plain = pod.clone();

@@ -12,7 +12,7 @@ use verbs::session::escaped;
 use verbs::{Session, VerbError, resource};
 
 use crate::manifests::{self, ROUTING, Subject, collection, text, workload_kind};
-use crate::{Error, MAX_PODS, nodes, pods};
+use crate::{Error, MAX_PODS, embedded};
 
 /// A rollout as it was at one moment.
 pub(crate) struct Snapshot {
@@ -50,7 +50,7 @@ impl Snapshot {
         }
         let nodes = match session.list("/api/v1/nodes", "nodes").await {
             Err(VerbError::Forbidden(_)) => None,
-            listed => Some(listed?.iter().map(nodes::copy).collect()),
+            listed => Some(listed?.iter().map(embedded::live_node).collect()),
         };
         let (taken, commands) = (session.now(), session.commands.clone());
         Ok(Self { taken, objects: copy.finish(), nodes, workload, commands })
@@ -112,7 +112,7 @@ impl Copy<'_> {
 
     async fn pods(&mut self, selector: &Value) -> Result<(), Error> {
         let pods = self.list("v1", "Pod", Some(selector)).await?;
-        self.keep(pods.into_iter().map(pods::copy));
+        self.keep(pods.into_iter().map(embedded::live_pod));
         if self.pods <= MAX_PODS as usize {
             return Ok(());
         }

@@ -3,7 +3,7 @@
 use cluster::act::batch_release::act;
 use cluster::observe::batch_release::{BatchReleaseSettings, Observed, observe};
 use cluster::{ActReport, Error, status};
-use engine::action::Action as PodAction;
+use engine::action::PodAction;
 use engine::front::batch_release::{
     Action, BatchState, Change, Phase, Status, decide, notices_between,
 };
@@ -17,9 +17,9 @@ use super::Scope;
 use super::resource::{
     ActionInfo, MayProceed, NO_DEPLOYMENTS, Observation, Plan, Position, Resource, Role, to_event,
 };
+use super::state::ReconcileState;
 use crate::backoff::Attempt;
 use crate::metrics::Gauges;
-use crate::state::ReconcileState;
 
 impl Resource for Observed {
     type Decision = engine::front::batch_release::Decision;

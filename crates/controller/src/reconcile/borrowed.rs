@@ -5,8 +5,8 @@ use jiff::Timestamp;
 use tracing::debug;
 
 use super::Scope;
+use super::state::ReconcileState;
 use crate::backoff::Attempt;
-use crate::state::ReconcileState;
 
 /// Returns when to try again, if fields are left.
 pub(super) async fn give_back(

@@ -6,7 +6,7 @@ use cluster::{ApiClient, Error};
 use engine::front::rollout::{ConditionKind, Finalising, Phase, Reason, Status};
 use tracing::warn;
 
-use crate::state::History;
+use super::state::History;
 
 /// Creates or completes the RolloutHistory.
 ///

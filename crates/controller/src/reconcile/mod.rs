@@ -8,10 +8,10 @@ use cluster::{ActReport, ApiClient, Caches, Error, Front, Proceed, Subject, obse
 use jiff::Timestamp;
 use tracing::{Instrument, debug, error_span, warn};
 
+use self::state::ReconcileState;
 use crate::context::{Context, Reconciler};
 use crate::metrics::Gauges;
 use crate::outbox::Outbox;
-use crate::state::ReconcileState;
 
 mod autoscalers;
 mod batch_release;
@@ -21,11 +21,11 @@ mod history;
 mod resource;
 mod rollout;
 mod sequence;
+pub(crate) mod state;
 mod statefulset_rollout;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use autoscalers::{Autoscalers, LastLook};
 pub(crate) use detached::{Detached, Finished};
 
 /// The result of a reconcile.

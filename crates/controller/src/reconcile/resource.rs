@@ -2,17 +2,17 @@
 
 use cluster::{ActReport, Error, Event, PendingWrites, Proceed};
 use engine::analysis::Verdict;
-use engine::front::Notice;
 use engine::front::batch_release::Change;
+use engine::notice::Notice;
 use engine::world::Uid;
 use jiff::{SignedDuration, Timestamp};
 use resources::StoredNotice;
 
 use super::Scope;
+use super::state::ReconcileState;
 use crate::backoff::Attempt;
 use crate::metrics::Gauges;
 use crate::pace::GROUP_PERIOD;
-use crate::state::ReconcileState;
 
 /// Why Deployments are left alone.
 pub(super) const NO_DEPLOYMENTS: &str =

@@ -13,10 +13,10 @@ use resources::StoredNotice;
 use super::resource::{
     ActionInfo, MayProceed, NO_DEPLOYMENTS, Observation, Plan, Position, Resource, Role, to_event,
 };
+use super::state::ReconcileState;
 use super::{Scope, earlier, history};
 use crate::backoff::{Attempt, after};
 use crate::metrics::Gauges;
-use crate::state::ReconcileState;
 
 /// The requeue delay after a write, or while the caches lag behind one, in case no event arrives.
 const REQUEUE: SignedDuration = SignedDuration::from_secs(2);

@@ -5,16 +5,17 @@
 
 use cluster::act::rollout::routing_problem;
 use cluster::{ActReport, Error, Regarding};
-use engine::front::Notice;
+use engine::event::EventReason;
 use engine::front::batch_release::Change;
+use engine::notice::Notice;
 use jiff::{SignedDuration, Timestamp};
 use tracing::{debug, info};
 
 use super::detached::{self, Finished};
 use super::resource::{ActionInfo, Observation, Plan, Position, Resource, Role, to_event};
+use super::state::ReconcileState;
 use super::{Next, Scope, earlier};
 use crate::backoff::{Backoff, after, retry_after};
-use crate::state::ReconcileState;
 
 /// How soon the status says that the API server has throttled an action.
 const THROTTLING_REPORT_DELAY: SignedDuration = SignedDuration::from_secs(1);
@@ -128,8 +129,11 @@ impl<R: Resource> Sequence<'_, R> {
     /// Says in an Event what the status cannot, and returns when to try again.
     fn report_outdated(&mut self, error: &Error) -> Option<Timestamp> {
         let (outbox, uid) = (self.scope.outbox(), self.resource.uid());
-        let notice =
-            Notice { reason: "OutdatedCRD".into(), warning: true, text: error.to_string() };
+        let notice = Notice {
+            reason: EventReason::OutdatedCrd.name().into(),
+            warning: true,
+            text: error.to_string(),
+        };
         let about = Regarding::from(self.scope.subject);
         let notice = outbox.prepare(&about, uid, to_event(notice, "Check"));
         outbox.put(about, uid.clone(), notice);

@@ -4,7 +4,7 @@ use cluster::act::annotations::{clear_skip, store_checkpoint, store_rejection};
 use cluster::act::statefulset_rollout::{act, clear_rollback, roll_back};
 use cluster::observe::statefulset_rollout::{Observed, observe};
 use cluster::{ActReport, Error, Event, PendingWrites, status};
-use engine::action::Action as PodAction;
+use engine::action::PodAction;
 use engine::front::statefulset_rollout::notice::{Topic, TopicNotice, notices_between};
 use engine::front::statefulset_rollout::{Decision, Phase, Status, decide, manual_edit};
 use engine::world::{Settings, Uid};
@@ -15,10 +15,10 @@ use super::Scope;
 use super::resource::{
     ActionInfo, MayProceed, Observation, Plan, Position, Resource, Role, to_event,
 };
+use super::state::ReconcileState;
 use crate::backoff::{Attempt, after};
 use crate::metrics::Gauges;
 use crate::pace::GROUP_PERIOD;
-use crate::state::ReconcileState;
 
 /// The write that a decision asks for.
 #[derive(Clone, Debug)]

@@ -1,6 +1,7 @@
 //! The ServiceAccount, its roles and their bindings.
 
-use super::{Install, NAME, labels};
+use super::{Install, labels};
+use crate::NAME;
 use crate::permissions::{
     AUTHORITY, ELECTION, NODES, REGISTRATION, Rule, SERVED, TRAFFIC, TRAFFIC_LOOKUPS,
 };

@@ -1,6 +1,7 @@
 //! The operator's Deployment and PodDisruptionBudget.
 
-use super::{Install, NAME, labels, selector};
+use super::{Install, labels, selector};
+use crate::NAME;
 use serde_json::{Value, json};
 
 /// A leader, and a standby with warm caches.

@@ -8,10 +8,9 @@ mod chart;
 mod deployment;
 mod network;
 
+use crate::NAME;
 use serde_json::{Value, json};
 
-/// The name of the ServiceAccount, roles, Deployment and PodDisruptionBudget.
-pub(crate) const NAME: &str = "sluice";
 /// The operator's default namespace.
 pub const NAMESPACE: &str = "sluice-system";
 /// The oldest minor version of Kubernetes that Sluice is tested on.

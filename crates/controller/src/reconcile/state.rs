@@ -6,10 +6,11 @@ use engine::traffic::TrafficProblem;
 use engine::world::{Labelling, Outcome};
 use jiff::Timestamp;
 
+use super::autoscalers::{Autoscalers, LastLook};
+use super::detached::{Detached, Finished};
 use crate::backoff::Backoff;
 use crate::notices::Notices;
 use crate::pace::Pace;
-use crate::reconcile::{Autoscalers, Detached, Finished, LastLook};
 
 /// The in-memory state of one rollout.
 pub(crate) struct ReconcileState {
