@@ -6,14 +6,18 @@
 //! In reading order: observed state ([`world`]), reason codes ([`reason`]), writes ([`action`]), differences
 //! between workload kinds ([`traits`]), the input of account, budget and movers ([`inputs`]), the Pod
 //! accounting behind every check ([`account`]), disruption limits ([`budget`]), domains and leaders
-//! ([`order`]), a rollout's current target ([`front`]), and the next write towards that target ([`mover`]).
+//! (`order`), a rollout's current target ([`front`]), and the next write towards that target ([`mover`]).
 
 mod names;
 pub mod quantity;
 pub mod world;
 pub mod reason;
+pub mod event;
 pub mod explain;
+pub mod annotation;
+pub mod notice;
 pub mod health;
+pub mod health_check;
 pub mod stranded;
 pub mod label;
 pub mod action;
@@ -22,7 +26,7 @@ pub mod inputs;
 pub mod account;
 pub mod pace;
 pub mod budget;
-pub mod order;
+mod order;
 pub mod group;
 pub mod discovery;
 pub mod analysis;

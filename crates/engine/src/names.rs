@@ -7,14 +7,17 @@ pub trait Named: Copy + Eq {
 
     /// The one of this name; `None` for a name that is not known.
     fn of(name: &str) -> Option<Self>;
+
+    /// Its doc comment, from which the manual's lists are generated.
+    fn meaning(self) -> &'static str;
 }
 
 /// An enum of words. Each is written as it is called here, unless another text is given.
 macro_rules! names {
-    ($(#[$doc:meta])* $type:ident { $($(#[$name_doc:meta])* $name:ident $(= $text:literal)?,)+ }) => {
+    ($(#[$doc:meta])* $type:ident { $($(#[$($attribute:tt)*])* $name:ident $(= $text:literal)?,)+ }) => {
         $(#[$doc])*
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-        pub enum $type { $($(#[$name_doc])* $name,)+ }
+        pub enum $type { $($(#[$($attribute)*])* $name,)+ }
 
         impl $type {
             /// All of them, in order.
@@ -34,8 +37,14 @@ macro_rules! names {
         impl $crate::Named for $type {
             fn name(self) -> &'static str { self.name() }
             fn of(name: &str) -> Option<Self> { Self::of(name) }
+            fn meaning(self) -> &'static str {
+                let doc = match self { $(Self::$name => concat!($(names!(@doc $($attribute)*)),*),)+ };
+                doc.trim_start()
+            }
         }
     };
+    (@doc doc = $line:literal) => { $line };
+    (@doc default) => { "" };
     (@text $name:ident) => { stringify!($name) };
     (@text $name:ident $text:literal) => { $text };
 }

@@ -3,13 +3,17 @@
 
 mod argument;
 mod commands;
+mod events;
 mod flags;
 mod permissions;
+mod reasons;
+mod states;
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use clap::CommandFactory;
+use engine::Named;
 
 use crate::command::CommandLine;
 
@@ -21,6 +25,9 @@ fn files() -> Vec<(String, String)> {
         ("commands", commands::page(&sluice)),
         ("flags", flags::page(&sluice)),
         ("permissions", permissions::page()),
+        ("reasons", reasons::page()),
+        ("events", events::page()),
+        ("states", states::page()),
     ];
     let mut files = [resources::generated_files(), operator::manifests::generated_files()].concat();
     files.extend(pages.map(|(name, blocks)| {
@@ -38,11 +45,24 @@ fn code_list(words: impl Iterator<Item = impl AsRef<str>>) -> String {
     words.map(|word| format!("`{}`", word.as_ref())).collect::<Vec<_>>().join(", ")
 }
 
+/// A table of names with their doc comments.
+fn meanings(heading: &str, all: &[impl Named]) -> String {
+    let mut rows = vec![format!("| {heading} | meaning |\n| --- | --- |")];
+    for it in all {
+        assert!(!it.meaning().is_empty(), "{} needs a doc comment for the manual", it.name());
+        rows.push(format!("| `{}` | {} |", it.name(), it.meaning()));
+    }
+    rows.join("\n")
+}
+
+fn root() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
+}
+
 #[test]
 fn the_generated_files_are_current() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     for (path, contents) in files() {
-        let file = root.join(&path);
+        let file = root().join(&path);
         if fs::read_to_string(&file).is_ok_and(|found| found == contents) {
             continue;
         }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cluster::autoscaler::{self, Demand, Hold};
 use cluster::{Error, Event, Regarding, WorkloadKey};
+use engine::event::EventReason;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
 
@@ -23,11 +24,8 @@ const RETRY_EVERY: u32 = 30;
 /// By default, an autoscaler remembers its wishes for five minutes.
 const MEMORY: SignedDuration = SignedDuration::from_secs(330);
 
-const HELD: &str = "AutoscalerHeld";
-const NOT_HELD: &str = "AutoscalerNotHeld";
-
 /// The reason and the note of an Event.
-type Remark = (&'static str, String);
+type Remark = (EventReason, String);
 
 /// What the last looks have found.
 #[derive(Debug, Default)]
@@ -133,23 +131,25 @@ impl LastLook {
 fn remark(wanted: &Value, is_undone: bool) -> Option<Remark> {
     let (reason, words) = match Hold::on(wanted) {
         Some(_) if is_undone => (
-            NOT_HELD,
+            EventReason::AutoscalerNotHeld,
             "may scale up for the release's extra Pods, because another writer keeps undoing its hold; \
              turn the operator's webhook on, or pause that writer",
         ),
-        Some(Hold::Off) => {
-            (HELD, "is off until the release ends; if the load grows, scale the workload yourself")
-        }
+        Some(Hold::Off) => (
+            EventReason::AutoscalerHeld,
+            "is off until the release ends; if the load grows, scale the workload yourself",
+        ),
         Some(Hold::NoGrowth) if autoscaler::is_limited(wanted) => (
-            "AutoscalerLimited",
+            EventReason::AutoscalerLimited,
             "asks for more replicas, but is held: it counts the canary's Pods too, and no metric is above \
              its target; if some Pods are overloaded, scale the workload yourself",
         ),
-        Some(Hold::NoGrowth) => {
-            (HELD, "scales up only while a metric is above its target, until the release ends")
-        }
+        Some(Hold::NoGrowth) => (
+            EventReason::AutoscalerHeld,
+            "scales up only while a metric is above its target, until the release ends",
+        ),
         None if autoscaler::is_overloaded(wanted) => (
-            "AutoscalerAboveTarget",
+            EventReason::AutoscalerAboveTarget,
             "is free to scale up, because a metric is above its target; if the new version causes that, \
              roll back",
         ),
@@ -160,12 +160,14 @@ fn remark(wanted: &Value, is_undone: bool) -> Option<Remark> {
 
 fn refused(demand: &Demand, error: &Error) -> Remark {
     match demand.hold {
-        Some(_) => {
-            (NOT_HELD, format!("an autoscaler may scale up for the release's extra Pods: {error}"))
-        }
-        None => {
-            ("AutoscalerNotRestored", format!("if an autoscaler was held, it still is: {error}"))
-        }
+        Some(_) => (
+            EventReason::AutoscalerNotHeld,
+            format!("an autoscaler may scale up for the release's extra Pods: {error}"),
+        ),
+        None => (
+            EventReason::AutoscalerNotRestored,
+            format!("if an autoscaler was held, it still is: {error}"),
+        ),
     }
 }
 
@@ -173,8 +175,8 @@ fn refused(demand: &Demand, error: &Error) -> Remark {
 fn tell(scope: &Scope<'_>, demand: &Demand, (reason, note): &Remark) {
     let (subject, uid) = &demand.regarding;
     let event = Event {
-        warning: *reason != HELD,
-        reason: (*reason).to_owned(),
+        warning: *reason != EventReason::AutoscalerHeld,
+        reason: reason.name().to_owned(),
         action: "Release".to_owned(),
         note: note.clone(),
     };

@@ -188,10 +188,9 @@ impl ReasonCode {
     }
 }
 
-/// Translates the reason of an operator's condition. There is no wildcard, so a new reason does not
-/// compile until it has a code.
+/// Translates the reason of an operator's condition. Only those that a release acts on, or words
+/// differently, need a code of their own.
 impl From<Reason> for ReasonCode {
-    #[rustfmt::skip]
     fn from(reason: Reason) -> Self {
         use Reason::*;
         match reason {
@@ -225,23 +224,7 @@ impl From<Reason> for ReasonCode {
                 Self::InvalidManifest
             }
             ProgressDeadlineExceeded | RolledBack => Self::NoProgress,
-            Creating | Applying | WaitingForController | Settling | Evicting | WaitingForPods
-            | WaitingForInterval | Completed | WaitingForDiscovery | ServiceNotFound
-            | TooFewReplicas | StableRevisionUnknown | AllPodsAvailable | PodsNotAvailable
-            | NotBlocked | PodsLeaked | NoLeak | NotConfigured | Initializing | InRolling
-            | Finalising | Cancelling | InTerminating | Disabled | Waiting | NoWebhook
-            | LabelRemoved | NoStableRevision | Beginning | TakingOver | Sizing | Labelling
-            | BatchReady | NextBatch | TemplateChanged | LettingGo | GivingBack | UnsupportedStyle
-            | NoBatches | MoreThanTheBatch | SupersededPods | AnnotationSpoilt | MinReadyBatching
-            | MinReadyDegradedMissingAnnotations | MinReadyDegradedDriftDetected
-            | MaxUnavailableReached | OtherDomainDown | DomainLabelMissing | WaitingForNodes
-            | NodesForbidden | CannotChoosePods | InvalidAnnotation | WaitingForChecks
-            | ThirdVersionHeld | NodesLost | WaitingForTurn
-            | TrafficForbidden | TrafficTargetNotFound | CannotRoute
-            | StableDown | CanaryDown | TooFewStablePods | RoutingPending | RoutingUndone
-            | AbandonedPodsServe | UnknownIngressController | LookupForbidden | SharedService
-            | SharedBudget | StaleRouteStatus | Reason::None
-            => Self::Other,
+            _ => Self::Other,
         }
     }
 }

@@ -35,29 +35,8 @@ impl Remark {
             | MinReadyDegradedDriftDetected => ProgressState::Degraded,
             BatchReady | Completed => ProgressState::Rest,
             Paused | TemplateChanged | WaitingForTurn => ProgressState::Held,
-            Creating | Applying | WaitingForController | Settling | Evicting | WaitingForPods
-            | PodsRestarting | PodsNotReady | WaitingForInterval | PauseRequested | LeakFound
-            | HoldLost | ProgressDeadlineExceeded | RolledBack | StatefulSetDeleted
-            | InvalidStatefulSet | CannotWriteStatefulSet | BudgetExhausted | BudgetNeverAllows
-            | BudgetNotReady | AmbiguousBudget | UnhealthyPodsHoldBudget | LowerPodNotReady
-            | EvictionRefused | ApiServerBusy | WaitingForDiscovery | DiscoveryUnreachable
-            | ServiceVanished | ServiceUnmatched | ServiceNotFound | CannotHold | TooFewReplicas
-            | StableRevisionUnknown | AllPodsAvailable | PodsNotAvailable | NotBlocked | PodsLeaked
-            | NoLeak | NotConfigured | Initializing | InRolling | Finalising | Cancelling
-            | InTerminating | Disabled | Waiting | NotServed | WorkloadTaken | OtherManager
-            | ReleaseTaken | NoWebhook | LabelRemoved | WorkloadPaused | NoStableRevision
-            | Beginning | TakingOver | Moving | Sizing | Labelling | NextBatch | LettingGo
-            | GivingBack | MoreThanTheBatch | SupersededPods | AnnotationSpoilt | MinReadyBatching
-            | ThirdVersionHeld | MaxUnavailableReached | OtherDomainDown | DomainLabelMissing | WaitingForNodes
-            | NodesForbidden | CannotChoosePods | InvalidAnnotation | WaitingForChecks
-            | CheckFailed | CheckInconclusive | TrafficForbidden | TrafficTargetNotFound | CannotRoute
-            | StableDown | CanaryDown | TooFewStablePods | RoutingPending | RoutingUndone
-            | AbandonedPodsServe | UnknownIngressController | LookupForbidden | SharedService
-            | SharedBudget | StaleRouteStatus
-            | NodeUnavailable | NodesLost | GroupMemberDown | RevisionRejected
-            | Reason::None => {
-                if reason.blocks() { ProgressState::Held } else { ProgressState::On }
-            }
+            _ if reason.blocks() => ProgressState::Held,
+            _ => ProgressState::On,
         }
     }
 

@@ -280,30 +280,6 @@ fn a_thousand_pods_with_the_longest_names_fit_and_come_back() {
 }
 
 #[test]
-fn the_manual_explains_every_reason_and_says_which_ones_block() {
-    let page = include_str!("../../../../../docs/reference/reasons.md");
-    let heading = |line: &str| Some(line.strip_prefix("### `")?.strip_suffix('`')?.to_owned());
-    let told: BTreeMap<String, bool> = page
-        .split("\n### ")
-        .skip(1)
-        .filter_map(|part| Some((heading(&format!("### {}", part.lines().next()?))?, part)))
-        .map(|(name, part)| (name, part.contains("Blocks")))
-        .collect();
-    // A code that never blocks may be explained in a table of conditions instead.
-    let pages = [
-        include_str!("../../../../../docs/reference/batchrelease.md"),
-        include_str!("../../../../../docs/reference/statefulsetrollout.md"),
-        include_str!("../../../../../docs/reference/rollout.md"),
-    ];
-    let rows = || pages.iter().flat_map(|page| page.lines()).filter(|line| line.starts_with('|'));
-    let in_table = |it: &Reason| rows().any(|row| row.contains(&format!("`{}`", it.name())));
-    let codes = Reason::ALL.iter().filter(|it| **it != Reason::None);
-    let codes = codes.filter(|it| it.blocks() || told.contains_key(it.name()) || !in_table(it));
-    let all = codes.map(|it| (it.name().to_owned(), it.blocks())).collect();
-    assert_eq!(told, all, "each with whether its paragraph says that it blocks");
-}
-
-#[test]
 fn a_selector_is_written_as_the_scale_subresource_wants_it() {
     let check = |value: Value, expect: &str| assert_eq!(selector(Some(&value)), expect);
     check(json!({"matchLabels": {"b": "2", "a": "1"}}), "a=1,b=2");
