@@ -74,14 +74,15 @@ mod tests {
 
     use cluster::Kind;
     use cluster::wire::SendError;
-    use verbs::error::Place;
+    use verbs::error::SearchScope;
 
     use super::*;
     use crate::testing::rejection;
 
     #[test]
     fn only_the_command_line_adds_advice() {
-        let place = || Box::new(Place { namespace: "shop".into(), commands: rejection().commands });
+        let place =
+            || Box::new(SearchScope { namespace: "shop".into(), commands: rejection().commands });
         let source = Box::new(SendError::TimedOut(Duration::from_secs(30)));
         let (namespace, name) = (|| "shop".to_owned(), || "web".to_owned());
         let namesake = Some(Kind::AdvancedStatefulSet);

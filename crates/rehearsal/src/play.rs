@@ -12,7 +12,7 @@ use verbs::Session;
 use verbs::change::RolloutVerb;
 use verbs::diagnosis::NextStep;
 use verbs::name::RolloutName;
-use verbs::view::RolloutView;
+use verbs::view::AnyView;
 use verbs::wait::WaitState;
 
 use crate::change::{Change, differ};
@@ -250,7 +250,7 @@ impl Run<'_> {
     async fn stuck(&self, status: Status) -> Result<Ending, Error> {
         let read = async {
             let found = verbs::find::find(&self.session, &self.name()).await?;
-            RolloutView::read(&self.session, &found).await.map(|view| (view, found.command("undo")))
+            AnyView::read(&self.session, &found).await.map(|view| (view, found.command("undo")))
         };
         let (view, undo) = read.await.map_err(|error| Error::Embedded(error.to_string()))?;
         let mut diagnosis = view.diagnosis().clone();

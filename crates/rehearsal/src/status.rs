@@ -161,7 +161,7 @@ impl Status {
             _ => None,
         };
         let size = usize::try_from(all.step - 1).ok().and_then(|index| {
-            Some(verbs::facts::steps::plan(&rollout).ok()?.steps.get(index)?.replicas)
+            Some(verbs::facts::rollout::plan(&rollout).ok()?.steps.get(index)?.replicas)
         });
         let in_step = all.state.is_in_progress()
             && !matches!(all.state, RolloutState::Held | RolloutState::Beginning);

@@ -13,9 +13,9 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use crate::Session;
-use crate::facts::steps::{StepsFacts, plan};
+use crate::facts::rollout::{RolloutFacts, plan};
 use crate::facts::workload::WorkloadFacts;
-use crate::facts::{PercentFacts, kind};
+use crate::facts::{StatefulsetRolloutFacts, kind};
 use crate::state::RolloutState;
 use crate::warning::Warning;
 
@@ -27,12 +27,15 @@ pub const LEAKS: &str = "excludes leak prevention: during a release, a Pod that 
 const SINGLE_NODES: usize = 5;
 
 /// The caveats of a StatefulsetRollout.
-pub async fn of_percent(session: &Session, facts: &PercentFacts) -> Vec<Warning> {
+pub async fn of_statefulset_rollout(
+    session: &Session,
+    facts: &StatefulsetRolloutFacts,
+) -> Vec<Warning> {
     of_rules(session, &facts.raw, facts.workload.as_ref()).await
 }
 
 /// The caveats of a Rollout.
-pub async fn of_steps(session: &Session, facts: &StepsFacts) -> Vec<Warning> {
+pub async fn of_rollout(session: &Session, facts: &RolloutFacts) -> Vec<Warning> {
     let mut all = of_rules(session, &facts.raw, facts.workload.as_ref()).await;
     all.extend(
         unheld_release(session, facts).await.map(|it| Warning::new("NodeSelectionChanged", it)),
@@ -112,7 +115,7 @@ async fn only_domain(session: &Session, workload: &WorkloadFacts, label: &str) -
 }
 
 /// [`unheld_change`] for the release that is running, unless its block says as much.
-pub async fn unheld_release(session: &Session, facts: &StepsFacts) -> Option<String> {
+pub async fn unheld_release(session: &Session, facts: &RolloutFacts) -> Option<String> {
     let workload = facts.workload.as_ref().filter(|it| it.kind.is_on_nodes())?;
     let status = RolloutProgress::of(&facts.rollout);
     let is_said = status.blocked().is_some_and(|it| it.known_reason() == Some(Reason::NodesLost));

@@ -90,13 +90,13 @@ pub enum Missing {
     #[error("{} does not exist: {}", .0.object, .0.message)]
     Object(#[source] Box<Rejection>),
     #[error("namespace {} does not exist", .0.namespace)]
-    Namespace(Box<Place>),
+    Namespace(Box<SearchScope>),
     /// The rollout that was asked for, of a known resource.
     #[error("{} does not exist: {}", source.object, source.message)]
-    Rollout { place: Box<Place>, source: Box<Rejection> },
+    Rollout { place: Box<SearchScope>, source: Box<Rejection> },
     /// A rollout of either resource.
     #[error("neither a statefulsetrollout nor a rollout {}/{name} exists", place.namespace)]
-    AnyRollout { place: Box<Place>, name: String },
+    AnyRollout { place: Box<SearchScope>, name: String },
     /// `namesake` is the kind of the other API group, if that has a workload of this name.
     #[error("{} {namespace}/{name} does not exist", kind::word(*kind))]
     Workload { kind: Kind, namespace: String, name: String, namesake: Option<Kind> },
@@ -112,7 +112,7 @@ pub enum Missing {
 
 /// Where something was looked for.
 #[derive(Debug)]
-pub struct Place {
+pub struct SearchScope {
     pub namespace: String,
     /// How the user reaches the cluster.
     pub commands: Commands,

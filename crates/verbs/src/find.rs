@@ -116,7 +116,7 @@ async fn get(session: &Session, front: Front, name: &str) -> Result<FoundRollout
 async fn one(session: &Session, front: Front, name: &str) -> Result<FoundRollout, VerbError> {
     match get(session, front, name).await {
         Err(VerbError::NotFound(Missing::Object(source))) => {
-            absent(session, Missing::Rollout { place: session.place(), source }).await
+            absent(session, Missing::Rollout { place: session.search_scope(), source }).await
         }
         other => other,
     }
@@ -139,12 +139,15 @@ async fn either(session: &Session, name: &str) -> Result<FoundRollout, VerbError
         }
         (Ok(found), _) | (_, Ok(found)) => Ok(found),
         (Err(VerbError::NotFound(_)), Err(VerbError::NotFound(_))) => {
-            absent(session, Missing::AnyRollout { place: session.place(), name: name.to_owned() })
-                .await
+            absent(
+                session,
+                Missing::AnyRollout { place: session.search_scope(), name: name.to_owned() },
+            )
+            .await
         }
         (Err(VerbError::NotFound(Missing::Object(source))), Err(VerbError::NotServed(_)))
         | (Err(VerbError::NotServed(_)), Err(VerbError::NotFound(Missing::Object(source)))) => {
-            absent(session, Missing::Rollout { place: session.place(), source }).await
+            absent(session, Missing::Rollout { place: session.search_scope(), source }).await
         }
         // What cannot be asked weighs more than what is not there.
         (Err(VerbError::NotFound(_) | VerbError::NotServed(_)), Err(failure))

@@ -7,9 +7,9 @@ use resources::rollout::names::ROLLOUT_NAME;
 use serde::Serialize;
 
 use crate::facts::revision::Revision;
-use crate::facts::steps::StepsFacts;
+use crate::facts::rollout::RolloutFacts;
 use crate::facts::workload::WorkloadFacts;
-use crate::facts::{PercentFacts, decoded};
+use crate::facts::{StatefulsetRolloutFacts, decoded};
 use crate::find::FoundRollout;
 use crate::session::escaped;
 use crate::{RefusalReason, Session, VerbError, rejected};
@@ -62,13 +62,13 @@ pub struct ReleaseEntry {
 pub async fn history(session: &Session, found: &FoundRollout) -> Result<History, VerbError> {
     let history = match found.front {
         Front::StatefulsetRollout => {
-            let facts = PercentFacts::fetch(session, found.raw.clone()).await?;
+            let facts = StatefulsetRolloutFacts::fetch(session, found.raw.clone()).await?;
             let stable = facts.stable();
             let rows = facts.workload.as_ref().map(|set| revisions(found, set, stable));
             History { revisions: rows.unwrap_or_default(), releases: Vec::new() }
         }
         Front::Rollout => {
-            let facts = StepsFacts::fetch(session, found.raw.clone()).await?;
+            let facts = RolloutFacts::fetch(session, found.raw.clone()).await?;
             let stable = facts.stable();
             let rows = facts.workload.as_ref().map(|workload| revisions(found, workload, stable));
             History {

@@ -11,7 +11,7 @@
 //! | read the step that its checks judge | [`watched`] |
 //! | wait for one | [`observe`], with a goal of [`wait`] |
 //! | change one | [`change`] |
-//! | show one with buttons | [`sighting`], [`change::offer`], [`permission`] |
+//! | show one with buttons | [`shown`], [`change::offer`], [`permission`] |
 //!
 //! In type names, `Percent` stands for StatefulsetRollout, `Steps` for Rollout, and `Batch` for a
 //! BatchRelease that no Rollout owns.
@@ -34,7 +34,7 @@ pub mod permission;
 mod rejected;
 pub mod resource;
 pub mod session;
-pub mod sighting;
+pub mod shown;
 pub mod state;
 pub mod view;
 pub mod wait;

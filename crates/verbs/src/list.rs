@@ -39,7 +39,7 @@ impl ListedRollout {
         let mut summary = PercentSummary::of(rollout);
         summary.warnings.extend(silence);
         let (activity, since) = RolloutActivity::of_percent(&summary, rollout);
-        Self { summary: RolloutSummary::Percent(summary), activity, since }
+        Self { summary: RolloutSummary::StatefulsetRollout(summary), activity, since }
     }
 
     /// The same for a Rollout, given its workload and BatchRelease.
@@ -52,7 +52,7 @@ impl ListedRollout {
         let mut summary = StepsSummary::of(rollout, workload, release);
         summary.warnings.extend(silence);
         let (activity, since) = RolloutActivity::of_steps(&summary, rollout);
-        Self { summary: RolloutSummary::Steps(summary), activity, since }
+        Self { summary: RolloutSummary::Rollout(summary), activity, since }
     }
 }
 
@@ -135,7 +135,7 @@ pub async fn list_matching(
         let mut summary = BatchSummary::of(&release, workloads.get(&key(raw, &reference)));
         summary.warnings.extend(silence(raw));
         let (activity, since) = RolloutActivity::of_batch(&summary, &release);
-        let summary = RolloutSummary::Batch(summary);
+        let summary = RolloutSummary::BatchRelease(summary);
         add(Front::BatchRelease, raw, ListedRollout { summary, activity, since });
     }
     Ok(rows.into_values().collect())

@@ -4,7 +4,7 @@ use cluster::observe::batch_release::progress_deadline;
 use cluster::{Front, Kind};
 use engine::front::rollout::ConditionKind;
 use engine::front::statefulset_rollout::Phase;
-use engine::health;
+use engine::health_check;
 use engine::world::Pod;
 use resources::progress::RolloutProgress;
 use resources::rollout::{BatchRelease, Rollout, WorkloadRef};
@@ -18,8 +18,8 @@ use crate::view::batch::BatchSummary;
 use crate::view::percent::PercentSummary;
 use crate::view::steps::StepsSummary;
 use crate::wait::steps::Unready;
-use crate::wait::{Goal, WaitState};
-use crate::{Session, VerbError, wait, warning};
+use crate::wait::{self, Goal, WaitState};
+use crate::{Session, VerbError, warning};
 
 /// A rollout's summary, and whether it has reached a goal.
 pub struct Observation {
@@ -60,14 +60,14 @@ impl Observation {
                     let set = read_pods(session, found, kind, &all.workload_name).await?;
                     verdict = set.as_ref().and_then(crash_loop).unwrap_or(verdict);
                 }
-                let summary = RolloutSummary::Percent(all).with_warnings(warnings);
+                let summary = RolloutSummary::StatefulsetRollout(all).with_warnings(warnings);
                 Ok(Self { uid, summary, verdict, direction: Direction::Neither })
             }
             Front::Rollout => {
                 let rollout: Rollout = decoded(&found.raw, "rollout")?;
                 let reference = &rollout.spec.workload_ref;
                 let workload = workload(session, &found.namespace, reference).await?;
-                let release = crate::facts::steps::release(session, &rollout).await;
+                let release = crate::facts::rollout::release(session, &rollout).await;
                 let summary = StepsSummary::of(&rollout, workload.as_ref(), release.as_ref());
                 let check = |unready| {
                     wait::steps::check_goals(&rollout, workload.as_ref(), &summary, goals, unready)
@@ -83,7 +83,7 @@ impl Observation {
                     uid,
                     direction: direction(&rollout, &summary),
                     verdict,
-                    summary: RolloutSummary::Steps(summary).with_warnings(warnings),
+                    summary: RolloutSummary::Rollout(summary).with_warnings(warnings),
                 })
             }
             Front::BatchRelease => {
@@ -96,7 +96,7 @@ impl Observation {
                 Ok(Self {
                     uid,
                     verdict,
-                    summary: RolloutSummary::Batch(summary).with_warnings(warnings),
+                    summary: RolloutSummary::BatchRelease(summary).with_warnings(warnings),
                     direction: Direction::Neither,
                 })
             }
@@ -149,7 +149,7 @@ async fn check_steps(
 /// The operator reports no crashes once a release has reached all Pods, and the workload counts a crashing Pod
 /// as ready after each restart. So read the Pods before calling it done.
 fn crash_loop(workload: &WorkloadFacts) -> Option<WaitState> {
-    let hold = health::crash_loop(&workload.namespace, &workload.pods, workload.read_at)?;
+    let hold = health_check::crash_loop(&workload.namespace, &workload.pods, workload.read_at)?;
     let message = format!("{}: {hold}", hold.reason().name());
     Some(WaitState::Blocked { message, lasting: false })
 }

@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use crate::VerbError;
 use crate::commands::Commands;
-use crate::error::{BadName, Denial, Failed, Missing, Outage, Place, Rejection};
+use crate::error::{BadName, Denial, Failed, Missing, Outage, Rejection, SearchScope};
 
 /// How long one request may take.
 const TIME_OUT: Duration = Duration::from_secs(30);
@@ -61,8 +61,8 @@ impl Session {
     }
 
     /// Its cluster and namespace, for errors.
-    pub(crate) fn place(&self) -> Box<Place> {
-        Box::new(Place { namespace: self.namespace.clone(), commands: self.commands.clone() })
+    pub(crate) fn search_scope(&self) -> Box<SearchScope> {
+        Box::new(SearchScope { namespace: self.namespace.clone(), commands: self.commands.clone() })
     }
 
     /// The underlying client.

@@ -7,7 +7,7 @@ use resources::progress::{Condition, RolloutProgress};
 use resources::rollout::{Rollout, StepPause};
 use serde_json::Value;
 
-use crate::facts::steps::plan;
+use crate::facts::rollout::plan;
 use crate::facts::workload::is_marked;
 use crate::rejected::has_ended;
 use crate::view::Blocked;

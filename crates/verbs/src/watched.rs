@@ -7,8 +7,8 @@ use engine::checks::{CheckStatus, Reading, State, Watch};
 use jiff::Timestamp;
 use serde_json::Value;
 
-use crate::facts::PercentFacts;
-use crate::facts::steps::StepsFacts;
+use crate::facts::StatefulsetRolloutFacts;
+use crate::facts::rollout::RolloutFacts;
 use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;
 use crate::session::escaped;
@@ -56,12 +56,12 @@ impl Watched {
         let raw = found.raw.clone();
         let (stable, status, workload) = match found.front {
             Front::StatefulsetRollout => {
-                let facts = PercentFacts::fetch(session, raw).await?;
+                let facts = StatefulsetRolloutFacts::fetch(session, raw).await?;
                 let stable = facts.stable().map(|it| it.hash.clone());
                 (stable, facts.rollout.status.and_then(|it| it.check), facts.workload)
             }
             Front::Rollout => {
-                let facts = StepsFacts::fetch(session, raw).await?;
+                let facts = RolloutFacts::fetch(session, raw).await?;
                 let stable = facts.stable().map(|it| it.hash.clone());
                 (stable, facts.rollout.status.and_then(|it| it.check), facts.workload)
             }

@@ -10,9 +10,9 @@ use resources::slack::SLACK_FAILING;
 use resources::statefulset_rollout::NOT_CALLED_BACK;
 use serde::Serialize;
 use serde_json::{Value, json};
-use verbs::facts::steps::StepsFacts;
+use verbs::facts::rollout::RolloutFacts;
 use verbs::facts::workload::WorkloadFacts;
-use verbs::facts::{PercentFacts, decoded};
+use verbs::facts::{StatefulsetRolloutFacts, decoded};
 use verbs::find::{FoundRollout, find, workload};
 use verbs::name::RolloutName;
 use verbs::view::age::age;
@@ -105,9 +105,9 @@ async fn by_percent(
     room: usize,
     now: Timestamp,
 ) -> Result<Description, Failure> {
-    let mut facts = PercentFacts::fetch(session, found.raw.clone()).await?;
-    let mut view = diagnosis::percent(session, found, &mut facts).await;
-    view.summary.warnings.extend(verbs::caveat::of_percent(session, &facts).await);
+    let mut facts = StatefulsetRolloutFacts::fetch(session, found.raw.clone()).await?;
+    let mut view = diagnosis::statefulset_rollout(session, found, &mut facts).await;
+    view.summary.warnings.extend(verbs::caveat::of_statefulset_rollout(session, &facts).await);
     let mut spec = facts.raw["spec"].clone();
     if let Some(spec) = spec.as_object_mut() {
         spec.remove("statefulset");
@@ -138,9 +138,9 @@ async fn by_steps(
     room: usize,
     now: Timestamp,
 ) -> Result<Description, Failure> {
-    let mut facts = StepsFacts::fetch(session, found.raw.clone()).await?;
-    let mut view = diagnosis::steps(session, found, &mut facts).await;
-    view.summary.warnings.extend(verbs::caveat::of_steps(session, &facts).await);
+    let mut facts = RolloutFacts::fetch(session, found.raw.clone()).await?;
+    let mut view = diagnosis::rollout(session, found, &mut facts).await;
+    view.summary.warnings.extend(verbs::caveat::of_rollout(session, &facts).await);
     let mut spec = facts.raw["spec"]["strategy"].clone();
     if let Some(strategy) = spec.as_object_mut() {
         for settings in strategy.values_mut().filter_map(Value::as_object_mut) {
@@ -194,7 +194,8 @@ async fn of_release(
     let seen: BatchRelease = decoded(&found.raw, "batchrelease")?;
     let reference = seen.spec.workload_ref.clone().unwrap_or_default();
     let workload = workload(session, &found.namespace, &reference).await?;
-    let all = diagnosis::batch(session, found, BatchSummary::of(&seen, workload.as_ref())).await;
+    let all =
+        diagnosis::batch_release(session, found, BatchSummary::of(&seen, workload.as_ref())).await;
     let mut spec = found.raw["spec"]["releasePlan"].clone();
     if let Some(plan) = spec.as_object_mut() {
         plan.remove("batches");

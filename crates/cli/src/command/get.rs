@@ -6,7 +6,7 @@ use cluster::Clock;
 use jiff::Timestamp;
 use verbs::find::{FoundRollout, find};
 use verbs::name::RolloutName;
-use verbs::view::RolloutView;
+use verbs::view::AnyView;
 use verbs::{Session, VerbError};
 
 use crate::connection::ConnectionArgs;
@@ -44,25 +44,25 @@ pub(crate) async fn run(flags: &GetArgs, out: &mut Out) -> CommandResult {
     show(&flags.connection.open().await?, flags, out, &Clock::system()).await
 }
 
-fn render(view: &RolloutView, paint: Paint, room: usize, now: Timestamp, wide: bool) -> String {
+fn render(view: &AnyView, paint: Paint, room: usize, now: Timestamp, wide: bool) -> String {
     match view {
-        RolloutView::Percent(view) => tree::tree(view, paint, room, now, wide),
-        RolloutView::Steps(view) => show::rollout::tree(view, paint, room, now, wide),
-        RolloutView::Batch(view) => show::batch::text(view, paint, room, now),
+        AnyView::StatefulsetRollout(view) => tree::tree(view, paint, room, now, wide),
+        AnyView::Rollout(view) => show::rollout::tree(view, paint, room, now, wide),
+        AnyView::BatchRelease(view) => show::batch::text(view, paint, room, now),
     }
 }
 
 async fn show(session: &Session, flags: &GetArgs, out: &mut Out, clock: &Clock) -> CommandResult {
     let wide = flags.output == Format::Wide;
     let mut found = find(session, &flags.name).await?;
-    let mut view = RolloutView::read(session, &found).await?;
+    let mut view = AnyView::read(session, &found).await?;
     if !flags.watch {
         let (room, now) = (out.room(), clock.now());
         out.document(flags.output, &view, |paint| render(&view, paint, room, now, wide))?;
         return Ok(Exit::Done);
     }
     let mut screen = Screen::default();
-    let mut shown: Option<RolloutView> = None;
+    let mut shown: Option<AnyView> = None;
     loop {
         let text = matches!(flags.output, Format::Text | Format::Wide);
         if text && out.is_terminal() {
@@ -80,8 +80,8 @@ async fn show(session: &Session, flags: &GetArgs, out: &mut Out, clock: &Clock) 
         tokio::time::sleep(POLL_INTERVAL).await;
         let again = async {
             let found = found.reload(session).await?;
-            let view = RolloutView::read(session, &found).await?;
-            Ok::<(FoundRollout, RolloutView), VerbError>((found, view))
+            let view = AnyView::read(session, &found).await?;
+            Ok::<(FoundRollout, AnyView), VerbError>((found, view))
         };
         match again.await {
             Ok(now) => (found, view) = now,

@@ -12,7 +12,7 @@ use verbs::diagnosis::Diagnosis;
 use verbs::find::{FoundRollout, find};
 use verbs::name::RolloutName;
 use verbs::observe::{Direction, Observation};
-use verbs::view::{RolloutSummary, RolloutView};
+use verbs::view::{AnyView, RolloutSummary};
 use verbs::wait::{Goal, WaitState};
 use verbs::warning::Warning;
 use verbs::{Session, VerbError};
@@ -114,8 +114,7 @@ async fn wait(session: &Session, flags: &StatusArgs, out: &mut Out) -> CommandRe
                 && !waiter.is_rolled_back(&seen)
                 && waiter.lost.is_none()
                 && let Ok(Ok(view)) =
-                    tokio::time::timeout(DIAGNOSIS_TIMEOUT, RolloutView::read(session, &found))
-                        .await
+                    tokio::time::timeout(DIAGNOSIS_TIMEOUT, AnyView::read(session, &found)).await
             {
                 diagnosis = view.diagnosis().clone();
             }

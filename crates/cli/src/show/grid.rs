@@ -1,6 +1,6 @@
 //! Pods as a grid, one character each, so that a thousand fit on a screen.
 
-use verbs::view::percent::PercentView;
+use verbs::view::percent::StatefulsetRolloutView;
 use verbs::view::workload::{PodView, ordinal};
 
 use super::paint::{Paint, Tone};
@@ -21,7 +21,7 @@ pub(crate) fn legend(paint: Paint) -> String {
 
 /// The Pods by ordinal, ten to a group, at most `width` characters a line. Where a Pod is missing
 /// stands a dot.
-pub(crate) fn grid(view: &PercentView, paint: Paint, width: usize) -> String {
+pub(crate) fn grid(view: &StatefulsetRolloutView, paint: Paint, width: usize) -> String {
     let pods = view.pods();
     let groups = (width.max(12) / 11).clamp(1, 10);
     let first = pods.first().map_or(0, |(pod, _)| ordinal(&pod.name));
@@ -56,7 +56,7 @@ pub(crate) fn mark(pod: &PodView, updated: bool) -> (&'static str, Tone) {
 }
 
 /// A bar of what is done, as [`share_bar`] draws it.
-pub(crate) fn bar(view: &PercentView, paint: Paint, width: usize) -> String {
+pub(crate) fn bar(view: &StatefulsetRolloutView, paint: Paint, width: usize) -> String {
     let all = &view.summary;
     let pods = |count: i64| u32::try_from(count.max(0)).unwrap_or(u32::MAX);
     let (done, target) = (pods(all.updated_replicas), pods(all.target_replicas));

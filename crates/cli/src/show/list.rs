@@ -73,7 +73,7 @@ pub(crate) fn table(
 fn reason(rollout: &ListedRollout, row: &RolloutRow) -> String {
     match (&rollout.summary, rollout.activity) {
         (_, RolloutActivity::Unready) => format!("not every Pod is ready: {}", row.counts),
-        (RolloutSummary::Steps(it), RolloutActivity::Idle | RolloutActivity::Paused)
+        (RolloutSummary::Rollout(it), RolloutActivity::Idle | RolloutActivity::Paused)
             if it.state == RolloutState::Healthy =>
         {
             String::new()

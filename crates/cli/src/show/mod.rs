@@ -8,7 +8,7 @@ pub(crate) mod batch;
 pub(crate) mod checks;
 pub(crate) mod diagnosis;
 pub(crate) mod fold;
-pub(crate) mod gate;
+pub(crate) mod step_check;
 pub(crate) mod grid;
 pub(crate) mod line;
 pub(crate) mod list;

@@ -4,7 +4,7 @@ use cluster::Front;
 use jiff::Timestamp;
 use verbs::resource;
 use verbs::state::RolloutState;
-use verbs::view::steps::{StepsSummary, StepsView};
+use verbs::view::steps::{RolloutView, StepsSummary};
 
 use super::mark::{health, of_steps};
 use super::paint::{Paint, Tone};
@@ -13,7 +13,7 @@ use super::table::{Cell, pairs, toned};
 use super::tree::{
     Root, branches, describe_budget, last_lines, rule_lines, unless_restarted, versions,
 };
-use super::{diagnosis, gate};
+use super::{diagnosis, step_check};
 use crate::show::row::RolloutRow;
 
 /// A Rollout in a row.
@@ -47,7 +47,7 @@ pub(crate) fn row(all: &StepsSummary) -> RolloutRow {
 
 /// The whole picture; sentences are folded to `room` characters, columns are not.
 pub(crate) fn tree(
-    view: &StepsView,
+    view: &RolloutView,
     paint: Paint,
     room: usize,
     now: Timestamp,
@@ -74,7 +74,7 @@ pub(crate) fn tree(
 }
 
 /// The lines above the tree.
-pub(crate) fn header(view: &StepsView, paint: Paint, room: usize, now: Timestamp) -> String {
+pub(crate) fn header(view: &RolloutView, paint: Paint, room: usize, now: Timestamp) -> String {
     let all = &view.summary;
     let (mark, tone) = unless_restarted(mark(all), &view.revisions);
     let mut state = format!("{mark} {}", all.phase_word());
@@ -111,7 +111,7 @@ pub(crate) fn header(view: &StepsView, paint: Paint, room: usize, now: Timestamp
         ("Domain", all.domain.as_deref().unwrap_or_default().into()),
         ("Message", message.into()),
         ("Waits for", waits_for.into()),
-        gate::line(all.check.as_ref(), Front::Rollout, now),
+        step_check::line(all.check.as_ref(), Front::Rollout, now),
         ("Pods", all.counts().into()),
         ("Versions", versions(&view.revisions).into()),
         ("Release", all.rollout_id.as_str().into()),
@@ -123,7 +123,7 @@ pub(crate) fn header(view: &StepsView, paint: Paint, room: usize, now: Timestamp
     lines.extend(diagnosis::findings(&view.diagnosis));
     lines.extend(last_lines(blocked, &all.warnings, all.created, now));
     pairs(paint, room, &lines)
-        + &gate::table(all.check.as_ref(), paint)
+        + &step_check::table(all.check.as_ref(), paint)
         + &diagnosis::next(&view.diagnosis, paint)
 }
 

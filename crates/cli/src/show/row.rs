@@ -49,9 +49,9 @@ impl RolloutRow {
     /// The row of a rollout.
     pub(crate) fn of(summary: &RolloutSummary) -> Self {
         match summary {
-            RolloutSummary::Percent(all) => Self::of_percent(all),
-            RolloutSummary::Steps(all) => super::rollout::row(all),
-            RolloutSummary::Batch(all) => super::batch::row(all),
+            RolloutSummary::StatefulsetRollout(all) => Self::of_percent(all),
+            RolloutSummary::Rollout(all) => super::rollout::row(all),
+            RolloutSummary::BatchRelease(all) => super::batch::row(all),
         }
     }
 

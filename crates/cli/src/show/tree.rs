@@ -7,7 +7,7 @@ use engine::front::statefulset_rollout::Phase;
 use jiff::Timestamp;
 use verbs::view::Blocked;
 use verbs::view::age::age;
-use verbs::view::percent::{PercentSummary, PercentView, counts};
+use verbs::view::percent::{PercentSummary, StatefulsetRolloutView, counts};
 use verbs::view::rules::RulesView;
 use verbs::view::workload::{BudgetView, PodView, RevisionView};
 use verbs::warning::Warning;
@@ -15,7 +15,7 @@ use verbs::warning::Warning;
 use super::mark::{health, of_percent};
 use super::paint::{Paint, Tone};
 use super::table::{Cell, columns, pairs, toned};
-use super::{diagnosis, gate};
+use super::{diagnosis, step_check};
 
 /// The tree of a larger workload is folded, so that the header stays on the screen.
 const ALL_PODS_UP_TO: usize = 12;
@@ -25,7 +25,7 @@ const SAMPLE: usize = 3;
 
 /// The whole picture; sentences are folded to `room` characters, columns are not.
 pub(crate) fn tree(
-    view: &PercentView,
+    view: &StatefulsetRolloutView,
     paint: Paint,
     room: usize,
     now: Timestamp,
@@ -112,7 +112,12 @@ pub(super) fn branches(
 }
 
 /// The lines above the tree.
-pub(crate) fn header(view: &PercentView, paint: Paint, room: usize, now: Timestamp) -> String {
+pub(crate) fn header(
+    view: &StatefulsetRolloutView,
+    paint: Paint,
+    room: usize,
+    now: Timestamp,
+) -> String {
     let all = &view.summary;
     let (mark, tone) = unless_restarted(phase_mark(all), &view.revisions);
     let state = if all.current {
@@ -132,7 +137,7 @@ pub(crate) fn header(view: &PercentView, paint: Paint, room: usize, now: Timesta
         ("Percent", format!("{}%", all.percent).into()),
         ("Group", all.group.as_ref().map(|it| it.words(&all.name)).unwrap_or_default().into()),
         ("Domain", all.domain.as_deref().unwrap_or_default().into()),
-        gate::line(all.check.as_ref(), Front::StatefulsetRollout, now),
+        step_check::line(all.check.as_ref(), Front::StatefulsetRollout, now),
         ("Pods", counts(all).into()),
         ("Versions", versions(&view.revisions).into()),
         ("Identity", all.rollout_identity.as_str().into()),
@@ -145,7 +150,7 @@ pub(crate) fn header(view: &PercentView, paint: Paint, room: usize, now: Timesta
     lines.extend(diagnosis::findings(&view.diagnosis));
     lines.extend(last_lines(all.blocked.as_ref(), &all.warnings, all.created, now));
     pairs(paint, room, &lines)
-        + &gate::table(all.check.as_ref(), paint)
+        + &step_check::table(all.check.as_ref(), paint)
         + &diagnosis::next(&view.diagnosis, paint)
 }
 
@@ -290,15 +295,16 @@ pub(crate) fn mark(pod: &PodView) -> (&'static str, Tone) {
 #[cfg(test)]
 mod tests {
     use serde_json::json;
-    use verbs::facts::PercentFacts;
+    use verbs::facts::StatefulsetRolloutFacts;
 
     use super::*;
 
     #[tokio::test(start_paused = true)]
     async fn four_hundred_pods_fit_a_screen_with_the_broken_one_in_view() {
         let session = fakeapi::FakeApi::rolling_out().session();
-        let mut view =
-            PercentView::of(&PercentFacts::fetch(&session, fakeapi::rollout()).await.unwrap());
+        let mut view = StatefulsetRolloutView::of(
+            &StatefulsetRolloutFacts::fetch(&session, fakeapi::rollout()).await.unwrap(),
+        );
         for revision in &mut view.revisions {
             revision.pods.resize(200, revision.pods.last().unwrap().clone());
         }
@@ -314,8 +320,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_pod_that_fails_in_consul_has_no_tick_and_is_not_folded() {
         let session = fakeapi::FakeApi::rolling_out().session();
-        let facts = PercentFacts::fetch(&session, fakeapi::rollout()).await.unwrap();
-        let ready = PercentView::of(&facts).pods()[0].0.clone();
+        let facts = StatefulsetRolloutFacts::fetch(&session, fakeapi::rollout()).await.unwrap();
+        let ready = StatefulsetRolloutView::of(&facts).pods()[0].0.clone();
         for (phase, uid, marked) in [
             ("RolloutInProgress", ready.uid.as_str(), 1),
             ("RolloutFailed", &ready.uid, 1),
@@ -326,7 +332,9 @@ mod tests {
             rollout["status"]["phase"] = json!(phase);
             rollout["status"]["Pods"] =
                 json!([{"name": ready.name, "uid": uid, "serviceDiscoveryReady": false}]);
-            let mut view = PercentView::of(&PercentFacts::fetch(&session, rollout).await.unwrap());
+            let mut view = StatefulsetRolloutView::of(
+                &StatefulsetRolloutFacts::fetch(&session, rollout).await.unwrap(),
+            );
             for revision in &mut view.revisions {
                 revision.pods.resize(200, ready.clone());
             }

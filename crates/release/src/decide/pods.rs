@@ -227,7 +227,9 @@ pub fn grid(
     // The letters of Pods with and without the template that the cluster has now.
     let written = source.and_then(|source| {
         // Until an operator has seen the write, the status names the revision before it.
-        if matches!(live.rollout, Some(AnyRollout::ByPercent(_))) && !source.metadata.is_current {
+        if matches!(live.rollout, Some(AnyRollout::StatefulsetRollout(_)))
+            && !source.metadata.is_current
+        {
             return target.attempts.iter().rfind(|it| it.seen.is_some());
         }
         target.attempts.iter().find(|it| source.metadata.has_identity(&it.identity))
@@ -241,7 +243,7 @@ pub fn grid(
         let is_short = live.workload.and_then(|it| it.readiness.short_for(Duration::ZERO, now));
         if live.pods.is_some() && (target.outcome.is_none() || is_short.is_some()) {
             fill(&mut grid, live, (updated, other), now);
-        } else if let Some(AnyRollout::ByPercent(rollout)) = live.rollout {
+        } else if let Some(AnyRollout::StatefulsetRollout(rollout)) = live.rollout {
             grid.pods = rollout
                 .letters
                 .chars()

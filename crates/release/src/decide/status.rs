@@ -70,8 +70,8 @@ pub(super) fn report(
 ) -> ClusterReport {
     let Some(rollout) = live.rollout else { return ClusterReport::Reached };
     let Standing { problem, failed, overdue, reached } = match rollout {
-        AnyRollout::ByPercent(rollout) => Standing::by_percent(rollout),
-        AnyRollout::BySteps(rollout) => Standing::by_steps(rollout, live.workload, percent),
+        AnyRollout::StatefulsetRollout(rollout) => Standing::by_percent(rollout),
+        AnyRollout::Rollout(rollout) => Standing::by_steps(rollout, live.workload, percent),
     };
     // `Blocked` goes first: a Rollout that is blocked for long is also `Stuck`.
     let condition = rollout.common().blocked.as_ref().or(problem);

@@ -76,7 +76,9 @@ pub fn next<'a>(
 fn replicas(target: &TargetRecord, live: WorkloadObjects<'_>) -> Option<u32> {
     let found = match live.rollout {
         // The operator has not passed a new number on yet.
-        Some(AnyRollout::ByPercent(it)) if !it.common.metadata.is_current => it.set.replicas,
+        Some(AnyRollout::StatefulsetRollout(it)) if !it.common.metadata.is_current => {
+            it.set.replicas
+        }
         _ => None,
     };
     let found = found.or(live.replicas()).unwrap_or(target.observed.replicas);

@@ -100,18 +100,18 @@ impl NamespaceCache {
     }
 
     pub fn all_rollouts(&self) -> impl Iterator<Item = AnyRollout<'_>> {
-        let by_percent = all(&self.statefulset_rollouts).map(AnyRollout::ByPercent);
-        by_percent.chain(all(&self.rollouts).map(AnyRollout::BySteps))
+        let by_percent = all(&self.statefulset_rollouts).map(AnyRollout::StatefulsetRollout);
+        by_percent.chain(all(&self.rollouts).map(AnyRollout::Rollout))
     }
 
     pub fn workload(&self, name: &str, kind: ServiceKind) -> WorkloadObjects<'_> {
         let (rollout, workload) = match kind {
             ServiceKind::StatefulSet => (
-                get(&self.statefulset_rollouts, name).map(AnyRollout::ByPercent),
+                get(&self.statefulset_rollouts, name).map(AnyRollout::StatefulsetRollout),
                 get(&self.statefulsets, name),
             ),
             ServiceKind::Deployment => {
-                (get(&self.rollouts, name).map(AnyRollout::BySteps), get(&self.deployments, name))
+                (get(&self.rollouts, name).map(AnyRollout::Rollout), get(&self.deployments, name))
             }
         };
         let pods = self.pods.as_ref().and_then(|pods| pods.get(name)).map(Arc::as_ref);
@@ -152,10 +152,10 @@ impl<'a> WorkloadObjects<'a> {
     /// A StatefulsetRollout has the template itself. Otherwise the workload has it.
     pub(crate) fn source(self) -> Option<TemplateSource<'a>> {
         match self.rollout {
-            Some(AnyRollout::ByPercent(it)) => {
+            Some(AnyRollout::StatefulsetRollout(it)) => {
                 Some(TemplateSource { metadata: &it.common.metadata, set: &it.set })
             }
-            Some(AnyRollout::BySteps(_)) | None => {
+            Some(AnyRollout::Rollout(_)) | None => {
                 self.workload.map(|it| TemplateSource { metadata: &it.metadata, set: &it.set })
             }
         }
@@ -177,12 +177,12 @@ impl<'a> WorkloadObjects<'a> {
         let rollout = self.rollout?;
         let stable = rollout.common().stable_revision.as_deref()?;
         let is_settled = match rollout {
-            AnyRollout::ByPercent(it) => {
+            AnyRollout::StatefulsetRollout(it) => {
                 it.common.metadata.is_current
                     && !it.holds_rejected
                     && it.set.update_revision.as_deref() == Some(stable)
             }
-            AnyRollout::BySteps(_) => rollout.is_idle() && !self.workload?.is_held,
+            AnyRollout::Rollout(_) => rollout.is_idle() && !self.workload?.is_held,
         };
         (!is_settled).then_some(stable)
     }

@@ -2,11 +2,11 @@
 
 use bedrock::ATTEMPT_ANNOTATION;
 use engine::Named;
-use engine::account::PodState;
 use engine::checks::CheckStatus;
 use engine::front::rollout::{self, StepState};
 use engine::front::statefulset_rollout::{self, ConditionKind};
 use engine::reason::Reason;
+use engine::world::PodState;
 use resources::group::GroupStatus;
 use resources::progress::{
     Condition, PodProgress, RolloutProgress, StatefulsetRolloutProgress, Stranded,
@@ -89,38 +89,38 @@ pub struct LiveRollout {
 /// Either resource.
 #[derive(Clone, Copy)]
 pub enum AnyRollout<'a> {
-    ByPercent(&'a LiveStatefulsetRollout),
-    BySteps(&'a LiveRollout),
+    StatefulsetRollout(&'a LiveStatefulsetRollout),
+    Rollout(&'a LiveRollout),
 }
 
 impl<'a> AnyRollout<'a> {
     pub fn common(self) -> &'a RolloutCommon {
         match self {
-            Self::ByPercent(rollout) => &rollout.common,
-            Self::BySteps(rollout) => &rollout.common,
+            Self::StatefulsetRollout(rollout) => &rollout.common,
+            Self::Rollout(rollout) => &rollout.common,
         }
     }
 
     pub(crate) fn kind(self) -> ObjectKind {
         match self {
-            Self::ByPercent(_) => ObjectKind::StatefulsetRollout,
-            Self::BySteps(_) => ObjectKind::Rollout,
+            Self::StatefulsetRollout(_) => ObjectKind::StatefulsetRollout,
+            Self::Rollout(_) => ObjectKind::Rollout,
         }
     }
 
     /// The names of the Pods that were updated early. A Rollout does not list them.
     pub(crate) fn leaked(self) -> &'a [String] {
         match self {
-            Self::ByPercent(rollout) => &rollout.leaked,
-            Self::BySteps(_) => &[],
+            Self::StatefulsetRollout(rollout) => &rollout.leaked,
+            Self::Rollout(_) => &[],
         }
     }
 
     /// The domain that is being updated. A Deployment has none.
     pub(crate) fn domain(self) -> Option<&'a str> {
         match self {
-            Self::ByPercent(rollout) => rollout.domain.as_deref(),
-            Self::BySteps(_) => None,
+            Self::StatefulsetRollout(rollout) => rollout.domain.as_deref(),
+            Self::Rollout(_) => None,
         }
     }
 
@@ -129,8 +129,8 @@ impl<'a> AnyRollout<'a> {
         let status = self.common().check.as_ref()?;
         let step = status.watch.step;
         let phase = match self {
-            Self::ByPercent(_) => step.try_into().ok(),
-            Self::BySteps(it) => (1..).zip(&it.steps).find(|it| it.0 == step).and_then(|it| *it.1),
+            Self::StatefulsetRollout(_) => step.try_into().ok(),
+            Self::Rollout(it) => (1..).zip(&it.steps).find(|it| it.0 == step).and_then(|it| *it.1),
         };
         Some(CheckView::new(status, phase))
     }
@@ -138,11 +138,11 @@ impl<'a> AnyRollout<'a> {
     /// Whether no release is under way.
     pub fn is_idle(self) -> bool {
         match self {
-            Self::ByPercent(it) => {
+            Self::StatefulsetRollout(it) => {
                 it.phase == Some(statefulset_rollout::Phase::Done)
                     && it.common.percent.is_none_or(|percent| percent == 100)
             }
-            Self::BySteps(it) => {
+            Self::Rollout(it) => {
                 matches!(it.phase, Some(rollout::Phase::Healthy | rollout::Phase::Disabled))
             }
         }

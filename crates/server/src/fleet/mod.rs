@@ -30,7 +30,7 @@ pub use connect::ConnectError;
 use demand::Demand;
 use link::ClusterLink;
 pub use rollouts::WatchedCluster;
-pub(crate) use rollouts::{Brief, ClusterRollouts, Entry, EntryKey, ScopeRollouts};
+pub(crate) use rollouts::{ClusterRollouts, Entry, EntryKey, RowSummary, ScopeRollouts};
 use rollouts::{RolloutIndex, RolloutSetup};
 pub(crate) use source::collection;
 

@@ -11,21 +11,21 @@ use verbs::diagnosis::Diagnosis;
 use verbs::history::{self, RevisionEntry};
 use verbs::name::RolloutName;
 use verbs::permission::Permission;
-use verbs::sighting::Sighting;
-use verbs::view::RolloutView;
+use verbs::shown::ShownRollout;
+use verbs::view::AnyView;
 use verbs::view::percent::PercentSummary;
 use verbs::view::plan::StepView;
 use verbs::{Session, VerbError};
 
 use super::grid::grid;
 use super::{refusal, sentence};
-use crate::fleet::Brief;
+use crate::fleet::RowSummary;
 
 /// What a button offers for a StatefulsetRollout, whose spec has no steps.
 const PERCENTS: [u8; 5] = [10, 25, 50, 75, 100];
 
 pub(super) struct Description {
-    pub brief: Brief,
+    pub summary: RowSummary,
     from: Option<String>,
     style: Option<&'static str>,
     traffic: Option<String>,
@@ -49,24 +49,24 @@ pub(super) async fn describe(
     session: &Session,
     name: &RolloutName,
 ) -> Result<Description, VerbError> {
-    let mut seen = Sighting::read(session, name).await?;
+    let mut seen = ShownRollout::read(session, name).await?;
     let (view, listed) = (seen.view(session).await, seen.listed());
-    let (brief, workload) = (Brief::of(&listed), seen.facts.workload());
+    let (summary, workload) = (RowSummary::of(&listed), seen.facts.workload());
     let (steps, revisions, percent) = match &view {
-        RolloutView::Percent(it) => {
+        AnyView::StatefulsetRollout(it) => {
             let steps = vec![only_step(&it.summary, listed.activity)];
             (steps, it.revisions.as_slice(), Some(it.summary.percent))
         }
-        RolloutView::Steps(it) => {
+        AnyView::Rollout(it) => {
             (it.steps.iter().map(step).collect(), it.revisions.as_slice(), None)
         }
-        RolloutView::Batch(_) => Default::default(),
+        AnyView::BatchRelease(_) => Default::default(),
     };
     let (style, traffic) = match &view {
-        RolloutView::Steps(it) => (it.summary.style, it.summary.traffic.as_deref()),
-        RolloutView::Percent(_) | RolloutView::Batch(_) => (None, None),
+        AnyView::Rollout(it) => (it.summary.style, it.summary.traffic.as_deref()),
+        AnyView::StatefulsetRollout(_) | AnyView::BatchRelease(_) => (None, None),
     };
-    let is_troubled = matches!(brief.activity, Activity::Stuck | Activity::Unready);
+    let is_troubled = matches!(summary.activity, Activity::Stuck | Activity::Unready);
     let stable = seen.facts.stable();
     let history =
         workload.map(|it| history::revisions(&seen.found, it, stable)).unwrap_or_default();
@@ -80,7 +80,8 @@ pub(super) async fn describe(
                           and poddisruptionbudgets";
         refusal::lack("Its Pods, its history and a rollback need", permission, denial)
     });
-    offers.extend(lack.clone().filter(|_| brief.activity != Activity::Idle).map(unknown_rollback));
+    offers
+        .extend(lack.clone().filter(|_| summary.activity != Activity::Idle).map(unknown_rollback));
     let warnings = listed.summary.warnings().iter().map(|it| sentence(&it.sentence(session.now())));
     let check = listed.summary.check().map(|it| &it.status);
     let mut lacks = Vec::from_iter(lack);
@@ -106,7 +107,7 @@ pub(super) async fn describe(
         history: history.into_iter().map(revision).collect(),
         pod_command: session.commands.kubectl(&session.namespace, &["describe", "pod"]),
         lacks,
-        brief,
+        summary,
         steps,
         offers,
         needs,

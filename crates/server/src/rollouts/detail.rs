@@ -62,7 +62,7 @@ impl Rollouts {
         self.fleet.follow_pods(key);
         let (mut detail, mut needs) = match self.read(&row, entry.edition).await {
             Ok(description) => {
-                let row = row::briefed(row, &description.brief);
+                let row = row::with_summary(row, &description.summary);
                 let needs_you = row::needs_somebody(row.activity, &entry, || is_manual);
                 (description.beside(RolloutRow { needs_you, ..row }), description.needs.clone())
             }

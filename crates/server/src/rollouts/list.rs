@@ -73,7 +73,7 @@ impl Rollouts {
 fn matches(at: Place<'_>, query: &RolloutQuery, text: Option<&str>) -> bool {
     let rollout = &at.entry.rollout;
     let fields: [&str; 5] =
-        [&at.key.1, &rollout.workload, &at.key.0, &rollout.brief.version, at.name];
+        [&at.key.1, &rollout.workload, &at.key.0, &rollout.summary.version, at.name];
     passes(&query.cluster, at.name)
         && passes(&query.namespace, &at.key.0)
         && text.is_none_or(|text| fields.iter().any(|it| it.to_lowercase().contains(text)))

@@ -6,7 +6,7 @@ use release::{Caller, Claim};
 use verbs::facts::kind;
 
 use super::Rollouts;
-use crate::fleet::{Brief, ClusterRollouts, Entry, EntryKey, ScopeRollouts};
+use crate::fleet::{ClusterRollouts, Entry, EntryKey, RowSummary, ScopeRollouts};
 
 /// An entry and what is around it.
 #[derive(Clone, Copy)]
@@ -22,10 +22,10 @@ pub(super) struct Place<'a> {
 impl Place<'_> {
     /// Its activity, and since when.
     pub(super) fn activity(self) -> (Activity, Option<Moment>) {
-        let brief = &self.entry.rollout.brief;
-        match brief.needs_operator.then(|| self.cluster.unattended.get(&self.key.0)).flatten() {
+        let summary = &self.entry.rollout.summary;
+        match summary.needs_operator.then(|| self.cluster.unattended.get(&self.key.0)).flatten() {
             Some(since) => (Activity::Stuck, Some(*since)),
-            None => (brief.activity, brief.since),
+            None => (summary.activity, summary.since),
         }
     }
 }
@@ -39,23 +39,23 @@ pub(super) fn needs_somebody(
     match activity {
         Activity::Stuck => true,
         Activity::Approval | Activity::Paused => is_manual(),
-        Activity::Unready => entry.grace.is_none() && entry.rollout.brief.activity == activity,
+        Activity::Unready => entry.grace.is_none() && entry.rollout.summary.activity == activity,
         Activity::Moving | Activity::Idle => false,
     }
 }
 
-/// The same rollout with this brief.
-pub(super) fn briefed(row: RolloutRow, brief: &Brief) -> RolloutRow {
+/// The same rollout with this summary.
+pub(super) fn with_summary(row: RolloutRow, summary: &RowSummary) -> RolloutRow {
     RolloutRow {
-        activity: brief.activity,
-        since: brief.since,
-        version: brief.version.to_string(),
-        progress: brief.progress.to_string(),
-        replicas: brief.replicas,
-        updated: brief.updated,
-        ready: brief.ready,
-        message: brief.message.to_string(),
-        reason: brief.reason.as_deref().map(str::to_owned),
+        activity: summary.activity,
+        since: summary.since,
+        version: summary.version.to_string(),
+        progress: summary.progress.to_string(),
+        replicas: summary.replicas,
+        updated: summary.updated,
+        ready: summary.ready,
+        message: summary.message.to_string(),
+        reason: summary.reason.as_deref().map(str::to_owned),
         ..row
     }
 }
@@ -98,7 +98,7 @@ impl Rollouts {
             message: String::new(),
             reason: None,
         };
-        let (row, (activity, since)) = (briefed(row, &rollout.brief), at.activity());
+        let (row, (activity, since)) = (with_summary(row, &rollout.summary), at.activity());
         if activity == row.activity {
             return row;
         }

@@ -12,9 +12,9 @@ use serde_json::Value;
 use super::rollback::{describe, in_batches, moves, no_stable, no_workload, unsupported};
 use super::{Edit, rejection, traffic};
 use crate::facts::revision::Revision;
-use crate::facts::steps::{StepsFacts, plan};
+use crate::facts::rollout::{RolloutFacts, plan};
 use crate::facts::workload::{WorkloadFacts, is_marked};
-use crate::facts::{PercentFacts, decoded};
+use crate::facts::{StatefulsetRolloutFacts, decoded};
 use crate::find::FoundRollout;
 use crate::state::RolloutState;
 use crate::view::percent::PercentSummary;
@@ -29,10 +29,12 @@ pub(super) async fn decide(
 ) -> Result<Edit, VerbError> {
     let raw = found.raw.clone();
     match found.front {
-        Front::StatefulsetRollout => by_percent(found, &PercentFacts::fetch(session, raw).await?),
+        Front::StatefulsetRollout => {
+            of_statefulset_rollout(found, &StatefulsetRolloutFacts::fetch(session, raw).await?)
+        }
         Front::Rollout => {
-            let facts = StepsFacts::fetch(session, raw).await?;
-            let edit = by_steps(found, &facts, operator_down)?;
+            let facts = RolloutFacts::fetch(session, raw).await?;
+            let edit = of_rollout(found, &facts, operator_down)?;
             prepare(session, found, &facts, operator_down).await?;
             Ok(edit)
         }
@@ -44,7 +46,7 @@ pub(super) async fn decide(
 pub(super) async fn prepare(
     session: &Session,
     found: &FoundRollout,
-    facts: &StepsFacts,
+    facts: &RolloutFacts,
     operator_down: bool,
 ) -> Result<(), VerbError> {
     if let Some(workload) = facts.workload.as_ref().filter(|_| operator_down) {
@@ -92,7 +94,10 @@ async fn lower_superseded(session: &Session, workload: &WorkloadFacts) -> Result
     Ok(())
 }
 
-pub(super) fn by_percent(found: &FoundRollout, facts: &PercentFacts) -> Result<Edit, VerbError> {
+pub(super) fn of_statefulset_rollout(
+    found: &FoundRollout,
+    facts: &StatefulsetRolloutFacts,
+) -> Result<Edit, VerbError> {
     let Some(workload) = &facts.workload else { return no_workload(found) };
     let Some(to) = facts.stable() else { return no_stable(found, workload) };
     // A rollback that is paused still has to be told to go on.
@@ -117,7 +122,7 @@ pub(super) fn by_percent(found: &FoundRollout, facts: &PercentFacts) -> Result<E
             return Ok(Edit::none(ALREADY));
         }
     }
-    let rejects = rejection::by_percent(facts);
+    let rejects = rejection::of_statefulset_rollout(facts);
     let (paused, mut message) =
         (facts.rollout.spec.pause_requested(), going_back(found, workload, to, rejects.is_some()));
     if paused {
@@ -129,9 +134,9 @@ pub(super) fn by_percent(found: &FoundRollout, facts: &PercentFacts) -> Result<E
     Ok(Edit::by(patch::restore(found, workload, to, paused, rejects.as_ref()), message))
 }
 
-pub(super) fn by_steps(
+pub(super) fn of_rollout(
     found: &FoundRollout,
-    facts: &StepsFacts,
+    facts: &RolloutFacts,
     operator_down: bool,
 ) -> Result<Edit, VerbError> {
     let Some(workload) = &facts.workload else { return no_workload(found) };
@@ -157,7 +162,7 @@ pub(super) fn by_steps(
     let current = workload.revision_of(workload.template());
     let before = before.filter(|it| current != Some(it) || state == RolloutState::RollingBack);
     let Some(to) = facts.stable().or(before) else { return no_stable(found, workload) };
-    let rejects = rejection::by_steps(facts);
+    let rejects = rejection::of_rollout(facts);
     let mut message = going_back(found, workload, to, rejects.is_some());
     if direct {
         let request = patch::abort(workload, &to.template, rejects.as_ref())?;

@@ -4,14 +4,13 @@ use cluster::Front;
 use engine::front::Style;
 use engine::front::rollout::{Phase, StepState};
 use engine::reason::Reason;
-use resources::progress::Share;
-use resources::progress::{BatchReleaseProgress, Reported, RolloutProgress};
+use resources::progress::{BatchReleaseProgress, Reported, RolloutProgress, Share};
 use resources::rollout::{BatchRelease, Rollout};
 use serde_json::json;
 
 use super::{Edit, checks};
 use crate::facts::decoded;
-use crate::facts::steps::plan;
+use crate::facts::rollout::plan;
 use crate::find::FoundRollout;
 use crate::observe::Observation;
 use crate::state::{RolloutState, held};
@@ -133,7 +132,7 @@ fn steps(found: &FoundRollout, step: Option<i64>, is_checking: bool) -> Result<E
     } else {
         let size = plan(&rollout).ok().and_then(|plan| {
             let index = usize::try_from(current).ok()?;
-            let share = Share::of_steps(&rollout).into_iter().nth(index).flatten();
+            let share = Share::of_rollout(&rollout).into_iter().nth(index).flatten();
             let share = share.map(|share| format!("; traffic: {share}")).unwrap_or_default();
             plan.steps.get(index).map(|step| format!("{}{share}", step.replicas))
         });
@@ -193,7 +192,7 @@ pub(super) async fn unless_idle(
 ) -> Result<Edit, VerbError> {
     let Observation { verdict, summary, .. } =
         Observation::at(session, found, &[Goal::Done]).await?;
-    if let RolloutSummary::Steps(all) = summary
+    if let RolloutSummary::Rollout(all) = summary
         && all.current
         && all.state == RolloutState::Healthy
         && let Some(blocked) = all.blocked

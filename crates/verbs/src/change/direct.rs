@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::{abort, rejection};
 use crate::facts::kind;
-use crate::facts::steps::StepsFacts;
+use crate::facts::rollout::RolloutFacts;
 use crate::facts::workload::is_marked;
 use crate::find::FoundRollout;
 use crate::{Session, VerbError, patch};
@@ -16,16 +16,16 @@ pub struct DirectAbort {
     pub workload: Value,
     session: Session,
     found: FoundRollout,
-    facts: StepsFacts,
+    facts: RolloutFacts,
 }
 
 impl DirectAbort {
     /// `None` if the workload is not held, or its stable revision is unknown.
     pub async fn plan(session: &Session, found: FoundRollout) -> Result<Option<Self>, VerbError> {
-        let facts = StepsFacts::fetch(session, found.raw.clone()).await?;
+        let facts = RolloutFacts::fetch(session, found.raw.clone()).await?;
         let held = facts.workload.as_ref().filter(|it| is_marked(&it.raw));
         let Some((held, stable)) = held.zip(facts.stable()) else { return Ok(None) };
-        let rejects = rejection::by_steps(&facts);
+        let rejects = rejection::of_rollout(&facts);
         let (path, request) = (
             kind::path_of(held.kind, &held.raw),
             patch::abort(held, &stable.template, rejects.as_ref())?,

@@ -8,7 +8,7 @@ use resources::rollout::{Rollout, traffic};
 
 use crate::Session;
 use crate::facts::decoded;
-use crate::facts::steps::plan;
+use crate::facts::rollout::plan;
 use crate::find::{FoundRollout, workload};
 use crate::view::steps::StepsSummary;
 use crate::warning::Warning;

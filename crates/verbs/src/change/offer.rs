@@ -3,10 +3,10 @@
 //! The token is compared with the very objects that the verb decides on, and its write carries their
 //! resourceVersion. So nothing that was changed in between gets approved or rolled back unseen.
 
-use engine::explain::Remedy;
 use engine::front::statefulset_rollout::Phase;
 use engine::quantity::Percent;
 use engine::reason::Reason;
+use engine::remedy::Remedy;
 use resources::progress::{RolloutProgress, StatefulsetRolloutProgress};
 
 use super::rollback::{describe, moves};
@@ -14,11 +14,11 @@ use super::{
     Edit, abort, approve, checks, pause, percent, resume, retry, retry_conflicts, traffic, undo,
 };
 use crate::activity::RolloutActivity;
-use crate::facts::rollout::RolloutFacts;
+use crate::facts::any::AnyFacts;
 use crate::name::RolloutName;
 use crate::patch::PatchRequest;
 use crate::permission::Permission;
-use crate::sighting::Sighting;
+use crate::shown::ShownRollout;
 use crate::view::RolloutSummary;
 use crate::view::check::CheckView;
 use crate::warning::Warning;
@@ -77,14 +77,13 @@ struct Proposal {
 }
 
 /// The actions that apply to a rollout now.
-pub fn offers(seen: &Sighting) -> Vec<Offer> {
+pub fn offers(seen: &ShownRollout) -> Vec<Offer> {
     use Action::{Approve, Pause, Resume, Retry, RollBack, SkipChecks};
     let offer = |action| {
         let press = Press { action, seen: "", percent: Percent::ALL, seed: 0, note: "" };
         let Proposal { writes, effect } = propose(seen, press, seen.silence.is_some()).ok()?;
         let mut needs: Vec<_> = writes.iter().map(PatchRequest::permission).collect();
-        if let (RollBack, RolloutFacts::Steps(facts), Some(_)) =
-            (action, &seen.facts, &seen.silence)
+        if let (RollBack, AnyFacts::Rollout(facts), Some(_)) = (action, &seen.facts, &seen.silence)
         {
             needs.extend(traffic::needs(&seen.found, &facts.rollout));
         }
@@ -113,8 +112,8 @@ async fn attempt(
     webhook_down: bool,
 ) -> Result<(Effect, Option<Warning>), VerbError> {
     let mut seen = match press.action {
-        Action::RollBack => Sighting::read(session, name).await?,
-        _ => Sighting::glance(session, name).await?,
+        Action::RollBack => ShownRollout::read(session, name).await?,
+        _ => ShownRollout::read_without_pods(session, name).await?,
     };
     if let Some(denial) = seen.denial.take() {
         return Err(denial);
@@ -124,7 +123,7 @@ async fn attempt(
     }
     let operator_down = webhook_down || seen.silence.is_some();
     let Proposal { writes, mut effect } = propose(&seen, press, operator_down)?;
-    if let (Action::RollBack, RolloutFacts::Steps(facts)) = (press.action, &seen.facts) {
+    if let (Action::RollBack, AnyFacts::Rollout(facts)) = (press.action, &seen.facts) {
         abort::prepare(session, &seen.found, facts, operator_down).await?;
     }
     for write in writes {
@@ -136,7 +135,11 @@ async fn attempt(
     Ok((effect, seen.silence))
 }
 
-fn propose(seen: &Sighting, press: Press<'_>, operator_down: bool) -> Result<Proposal, VerbError> {
+fn propose(
+    seen: &ShownRollout,
+    press: Press<'_>,
+    operator_down: bool,
+) -> Result<Proposal, VerbError> {
     let (found, listed) = (&seen.found, seen.listed());
     let refuse = |message| found.refuse(RefusalReason::WrongState, message);
     let before = listed.summary.progress();
@@ -144,7 +147,7 @@ fn propose(seen: &Sighting, press: Press<'_>, operator_down: bool) -> Result<Pro
     let check = listed.summary.check().filter(|it| it.status.is_open());
     let edit = match (press.action, &listed.summary) {
         (Action::RollBack, summary) => return roll_back(seen, summary.version(), operator_down),
-        (Action::Approve, RolloutSummary::Percent(it)) => {
+        (Action::Approve, RolloutSummary::StatefulsetRollout(it)) => {
             // Old Pods that are down may be why the new version is wanted.
             let has_arrived = it.current && it.phase == Phase::Done && !it.has_broken_pods;
             let waits = has_arrived && it.blocked.is_none() && it.is_partial;
@@ -188,7 +191,7 @@ fn propose(seen: &Sighting, press: Press<'_>, operator_down: bool) -> Result<Pro
             checks::retry(found, failed)
         }
         (Action::Retry, _) if !may_retry(&seen.facts) => return refuse("has not failed"),
-        (Action::Retry, RolloutSummary::Percent(it)) if it.rejected.is_none() => {
+        (Action::Retry, RolloutSummary::StatefulsetRollout(it)) if it.rejected.is_none() => {
             reworded(retry::decide(found, None, press.seed)?, "starts again with the same template")
         }
         (Action::Retry, _) => retry::decide(found, seen.workload(), press.seed)?,
@@ -204,16 +207,16 @@ fn propose(seen: &Sighting, press: Press<'_>, operator_down: bool) -> Result<Pro
     })
 }
 
-fn roll_back(seen: &Sighting, from: &str, operator_down: bool) -> Result<Proposal, VerbError> {
+fn roll_back(seen: &ShownRollout, from: &str, operator_down: bool) -> Result<Proposal, VerbError> {
     let found = &seen.found;
     let proposal = |writes, message, to: &str| {
         let effect = Effect { message, before: from.to_owned(), after: to.to_owned() };
         Ok(Proposal { writes, effect })
     };
     let (aborted, stable) = match &seen.facts {
-        RolloutFacts::Percent(it) => (abort::by_percent(found, it), it.stable()),
-        RolloutFacts::Steps(it) => {
-            (abort::by_steps(found, it, operator_down), it.stable().or(it.before_release()))
+        AnyFacts::StatefulsetRollout(it) => (abort::of_statefulset_rollout(found, it), it.stable()),
+        AnyFacts::Rollout(it) => {
+            (abort::of_rollout(found, it, operator_down), it.stable().or(it.before_release()))
         }
     };
     match aborted {
@@ -226,8 +229,8 @@ fn roll_back(seen: &Sighting, from: &str, operator_down: bool) -> Result<Proposa
         Err(error) => return Err(error),
     }
     let plan = match &seen.facts {
-        RolloutFacts::Percent(it) => undo::by_percent(found, it, None)?,
-        RolloutFacts::Steps(it) => undo::by_steps(found, it, None)?,
+        AnyFacts::StatefulsetRollout(it) => undo::of_statefulset_rollout(found, it, None)?,
+        AnyFacts::Rollout(it) => undo::of_rollout(found, it, None)?,
     };
     let ((moving, all), to, how) = (moves(plan.workload, plan.to), describe(plan.to), plan.how);
     let but = plan.warning.map(|it| format!(", but {it}")).unwrap_or_default();
@@ -238,27 +241,27 @@ fn roll_back(seen: &Sighting, from: &str, operator_down: bool) -> Result<Proposa
 /// Whether the status is about the present spec and template.
 fn is_seen(summary: &RolloutSummary) -> bool {
     match summary {
-        RolloutSummary::Percent(it) => it.current,
-        RolloutSummary::Steps(it) => it.current,
-        RolloutSummary::Batch(_) => true,
+        RolloutSummary::StatefulsetRollout(it) => it.current,
+        RolloutSummary::Rollout(it) => it.current,
+        RolloutSummary::BatchRelease(_) => true,
     }
 }
 
 fn is_under_way(summary: &RolloutSummary) -> bool {
     match summary {
-        RolloutSummary::Percent(it) => {
+        RolloutSummary::StatefulsetRollout(it) => {
             !it.current || it.phase == Phase::Pending || it.phase == Phase::InProgress
         }
-        RolloutSummary::Steps(it) => it.state.is_in_progress(),
-        RolloutSummary::Batch(it) => !it.is_completed(),
+        RolloutSummary::Rollout(it) => it.state.is_in_progress(),
+        RolloutSummary::BatchRelease(it) => !it.is_completed(),
     }
 }
 
 /// The command restarts a StatefulsetRollout in any state. A button is only shown where that helps.
-fn may_retry(facts: &RolloutFacts) -> bool {
+fn may_retry(facts: &AnyFacts) -> bool {
     let facts = match facts {
-        RolloutFacts::Percent(facts) => facts,
-        RolloutFacts::Steps(it) => {
+        AnyFacts::StatefulsetRollout(facts) => facts,
+        AnyFacts::Rollout(it) => {
             return rejected::of(&it.raw).is_none_or(|it| it.held)
                 || group::kept_after_rollback(&RolloutProgress::of(&it.rollout)).is_some();
         }

@@ -8,16 +8,16 @@ use engine::history::ReleaseHistory;
 use engine::rejection::{ABORTED, Rejection};
 use serde_json::Value;
 
-use crate::facts::PercentFacts;
+use crate::facts::StatefulsetRolloutFacts;
 use crate::facts::revision::Revision;
-use crate::facts::steps::StepsFacts;
+use crate::facts::rollout::RolloutFacts;
 use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;
 use crate::state::RolloutState;
 use crate::{RefusalReason, VerbError};
 
 /// What the abort of a StatefulsetRollout rejects.
-pub(super) fn by_percent(facts: &PercentFacts) -> Option<Rejection> {
+pub(super) fn of_statefulset_rollout(facts: &StatefulsetRolloutFacts) -> Option<Rejection> {
     let (set, current) = (facts.workload.as_ref()?, facts.current());
     let template = facts.rollout.spec.statefulset.template()?;
     let name = current.map(|it| it.name.as_str());
@@ -25,7 +25,7 @@ pub(super) fn by_percent(facts: &PercentFacts) -> Option<Rejection> {
 }
 
 /// What the abort of a Rollout rejects.
-pub(super) fn by_steps(facts: &StepsFacts) -> Option<Rejection> {
+pub(super) fn of_rollout(facts: &RolloutFacts) -> Option<Rejection> {
     let workload = facts.workload.as_ref()?;
     let current = workload.revision_of(workload.template());
     // Until the operator sees a change, the status names the revision before it.

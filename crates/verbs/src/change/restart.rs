@@ -5,8 +5,8 @@ use jiff::Timestamp;
 use serde_json::json;
 
 use super::{Edit, spec};
-use crate::facts::PercentFacts;
-use crate::facts::steps::StepsFacts;
+use crate::facts::StatefulsetRolloutFacts;
+use crate::facts::rollout::RolloutFacts;
 use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;
 use crate::state::RolloutState;
@@ -18,11 +18,13 @@ pub(super) async fn decide(
     now: Timestamp,
 ) -> Result<Edit, VerbError> {
     match found.front {
-        Front::StatefulsetRollout => {
-            by_percent(found, &PercentFacts::fetch(session, found.raw.clone()).await?, now)
-        }
+        Front::StatefulsetRollout => of_statefulset_rollout(
+            found,
+            &StatefulsetRolloutFacts::fetch(session, found.raw.clone()).await?,
+            now,
+        ),
         Front::Rollout => {
-            by_steps(found, &StepsFacts::fetch(session, found.raw.clone()).await?, now)
+            of_rollout(found, &RolloutFacts::fetch(session, found.raw.clone()).await?, now)
         }
         Front::BatchRelease => found.refuse(
             RefusalReason::Unsupported,
@@ -31,9 +33,9 @@ pub(super) async fn decide(
     }
 }
 
-fn by_percent(
+fn of_statefulset_rollout(
     found: &FoundRollout,
-    facts: &PercentFacts,
+    facts: &StatefulsetRolloutFacts,
     now: Timestamp,
 ) -> Result<Edit, VerbError> {
     let Some(workload) = &facts.workload else {
@@ -55,13 +57,17 @@ fn by_percent(
     Ok(spec(found, &body, message))
 }
 
-fn by_steps(found: &FoundRollout, facts: &StepsFacts, now: Timestamp) -> Result<Edit, VerbError> {
+fn of_rollout(
+    found: &FoundRollout,
+    facts: &RolloutFacts,
+    now: Timestamp,
+) -> Result<Edit, VerbError> {
     let Some(workload) = &facts.workload else {
         return found.refuse(
             RefusalReason::NoWorkload,
             &format!(
                 "cannot restart anything: {} does not exist, or is of an unsupported kind",
-                crate::facts::steps::workload_title(&facts.rollout)
+                crate::facts::rollout::workload_title(&facts.rollout)
             ),
         );
     };

@@ -14,8 +14,8 @@ use crate::{VerbError, patch};
 
 pub(super) fn decide(found: &FoundRollout) -> Result<Edit, VerbError> {
     match found.front {
-        Front::StatefulsetRollout => by_percent(found),
-        Front::Rollout => by_steps(found),
+        Front::StatefulsetRollout => of_statefulset_rollout(found),
+        Front::Rollout => of_rollout(found),
         Front::BatchRelease if patch::is_release_paused(found) => {
             Ok(Edit::by(patch::pause_release(found, false), "is resumed"))
         }
@@ -26,7 +26,7 @@ pub(super) fn decide(found: &FoundRollout) -> Result<Edit, VerbError> {
     }
 }
 
-fn by_percent(found: &FoundRollout) -> Result<Edit, VerbError> {
+fn of_statefulset_rollout(found: &FoundRollout) -> Result<Edit, VerbError> {
     let rollout: StatefulsetRollout = decoded(&found.raw, "statefulsetrollout")?;
     if rollout.spec.pause_requested() {
         return Ok(spec(found, &json!({"pauseRequested": false}), "is resumed"));
@@ -43,7 +43,7 @@ fn by_percent(found: &FoundRollout) -> Result<Edit, VerbError> {
     )))
 }
 
-fn by_steps(found: &FoundRollout) -> Result<Edit, VerbError> {
+fn of_rollout(found: &FoundRollout) -> Result<Edit, VerbError> {
     let rollout: Rollout = decoded(&found.raw, "rollout")?;
     if rollout.spec.strategy.paused == Some(true) {
         return Ok(Edit::by(patch::pause(found, false), "is resumed"));

@@ -10,7 +10,7 @@ use resources::rollout::Rollout;
 use serde_json::{Value, json};
 
 use super::retry_conflicts;
-use crate::facts::steps::StepsFacts;
+use crate::facts::rollout::RolloutFacts;
 use crate::find::FoundRollout;
 use crate::permission::Permission;
 use crate::{Session, VerbError};
@@ -35,7 +35,7 @@ pub(super) fn needs(found: &FoundRollout, rollout: &Rollout) -> Vec<Permission> 
 pub(super) async fn withdraw(
     session: &Session,
     found: &FoundRollout,
-    facts: &StepsFacts,
+    facts: &RolloutFacts,
 ) -> Result<(), VerbError> {
     let rollout = &facts.rollout;
     let Some(TrafficStatus { targets, routing, .. }) = recorded(rollout) else { return Ok(()) };

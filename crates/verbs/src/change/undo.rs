@@ -11,16 +11,16 @@ use super::rollback::{
 };
 use super::{rejection, retry_conflicts};
 use crate::error::Missing;
-use crate::facts::PercentFacts;
+use crate::facts::StatefulsetRolloutFacts;
 use crate::facts::revision::Revision;
-use crate::facts::steps::StepsFacts;
+use crate::facts::rollout::RolloutFacts;
 use crate::facts::workload::WorkloadFacts;
 use crate::find::{FoundRollout, find};
 use crate::name::RolloutName;
-use crate::patch::PatchRequest;
+use crate::patch::{self, PatchRequest};
 use crate::state::RolloutState;
 use crate::warning::operator_silence;
-use crate::{RefusalReason, Session, VerbError, patch};
+use crate::{RefusalReason, Session, VerbError};
 
 /// The arguments of [`undo`].
 #[derive(Clone, Copy, Debug, Default)]
@@ -84,12 +84,18 @@ async fn attempt(
     let found = find(session, name).await?;
     match found.front {
         Front::StatefulsetRollout => {
-            let facts = PercentFacts::fetch(session, found.raw.clone()).await?;
-            send(session, &found, options, by_percent(&found, &facts, options.to_revision)?).await
+            let facts = StatefulsetRolloutFacts::fetch(session, found.raw.clone()).await?;
+            send(
+                session,
+                &found,
+                options,
+                of_statefulset_rollout(&found, &facts, options.to_revision)?,
+            )
+            .await
         }
         Front::Rollout => {
-            let facts = StepsFacts::fetch(session, found.raw.clone()).await?;
-            send(session, &found, options, by_steps(&found, &facts, options.to_revision)?).await
+            let facts = RolloutFacts::fetch(session, found.raw.clone()).await?;
+            send(session, &found, options, of_rollout(&found, &facts, options.to_revision)?).await
         }
         Front::BatchRelease => unsupported(&found),
     }
@@ -139,9 +145,9 @@ fn refuse_held(
     rejection::refuse(found, held.filter(|it| wanted.is_none() || wanted == number(it)))
 }
 
-pub(super) fn by_percent<'a>(
+pub(super) fn of_statefulset_rollout<'a>(
     found: &FoundRollout,
-    facts: &'a PercentFacts,
+    facts: &'a StatefulsetRolloutFacts,
     wanted: Option<i64>,
 ) -> Result<UndoPlan<'a>, VerbError> {
     let Some(workload) = &facts.workload else { return no_workload(found) };
@@ -165,7 +171,7 @@ pub(super) fn by_percent<'a>(
             ),
         );
     }
-    let rejects = rejection::by_percent(facts).filter(|_| facts.stable() == Some(to));
+    let rejects = rejection::of_statefulset_rollout(facts).filter(|_| facts.stable() == Some(to));
     Ok(UndoPlan {
         workload,
         to,
@@ -185,9 +191,9 @@ pub(super) fn by_percent<'a>(
     })
 }
 
-pub(super) fn by_steps<'a>(
+pub(super) fn of_rollout<'a>(
     found: &FoundRollout,
-    facts: &'a StepsFacts,
+    facts: &'a RolloutFacts,
     wanted: Option<i64>,
 ) -> Result<UndoPlan<'a>, VerbError> {
     let Some(workload) = &facts.workload else { return no_workload(found) };
@@ -225,7 +231,7 @@ pub(super) fn by_steps<'a>(
     let in_batches = in_batches(found, workload);
     let back = facts.before_release() == Some(to) || facts.stable() == Some(to);
     let at_once = state.is_in_progress() && back && !in_batches;
-    let rejects = rejection::by_steps(facts).filter(|_| state.is_in_progress() && back);
+    let rejects = rejection::of_rollout(facts).filter(|_| state.is_in_progress() && back);
 
     let (how, warning) = match &state {
         RolloutState::Disabled => (

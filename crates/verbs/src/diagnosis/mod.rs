@@ -6,9 +6,9 @@ mod fleet;
 mod next;
 mod traffic;
 
-use engine::explain::Remedy;
 use engine::front::statefulset_rollout::ConditionKind;
 use engine::reason::Reason;
+use engine::remedy::Remedy;
 use resources::progress::{RolloutProgress, StatefulsetRolloutProgress};
 use serde::Serialize;
 use serde_json::json;
@@ -16,14 +16,14 @@ use serde_json::json;
 use self::evidence::Evidence;
 use self::next::NextSteps;
 use crate::change::abort::delete_unready;
-use crate::facts::PercentFacts;
-use crate::facts::steps::StepsFacts;
+use crate::facts::StatefulsetRolloutFacts;
+use crate::facts::rollout::RolloutFacts;
 use crate::find::FoundRollout;
 use crate::state::{AfterChecks, RolloutState};
 use crate::view::Blocked;
 use crate::view::batch::BatchSummary;
-use crate::view::percent::PercentView;
-use crate::view::steps::StepsView;
+use crate::view::percent::StatefulsetRolloutView;
+use crate::view::steps::RolloutView;
 use crate::warning::operator_silence;
 use crate::{Session, group, patch, rejected};
 
@@ -53,13 +53,13 @@ pub struct NextStep {
 }
 
 /// The diagnosed view of a StatefulsetRollout.
-pub async fn percent(
+pub async fn statefulset_rollout(
     session: &Session,
     found: &FoundRollout,
-    facts: &mut PercentFacts,
-) -> PercentView {
+    facts: &mut StatefulsetRolloutFacts,
+) -> StatefulsetRolloutView {
     let evidence = Evidence::read(session, found, facts.workload.as_mut()).await;
-    let mut view = PercentView::of(facts);
+    let mut view = StatefulsetRolloutView::of(facts);
     let all = &mut view.summary;
     all.warnings.extend(operator_silence(session, &found.namespace).await);
     let status = StatefulsetRolloutProgress::of(&facts.rollout);
@@ -170,9 +170,13 @@ pub async fn percent(
 }
 
 /// The diagnosed view of a Rollout.
-pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFacts) -> StepsView {
+pub async fn rollout(
+    session: &Session,
+    found: &FoundRollout,
+    facts: &mut RolloutFacts,
+) -> RolloutView {
     let evidence = Evidence::read(session, found, facts.workload.as_mut()).await;
-    let mut view = StepsView::of(facts);
+    let mut view = RolloutView::of(facts);
     let status = RolloutProgress::of(&facts.rollout);
     let all = &mut view.summary;
     all.warnings.extend(operator_silence(session, &found.namespace).await);
@@ -268,7 +272,11 @@ pub async fn steps(session: &Session, found: &FoundRollout, facts: &mut StepsFac
 }
 
 /// The diagnosed summary of a standalone BatchRelease.
-pub async fn batch(session: &Session, found: &FoundRollout, mut all: BatchSummary) -> BatchSummary {
+pub async fn batch_release(
+    session: &Session,
+    found: &FoundRollout,
+    mut all: BatchSummary,
+) -> BatchSummary {
     all.warnings.extend(operator_silence(session, &found.namespace).await);
     let mut next = NextSteps::new(found, &all.warnings);
     if patch::is_release_paused(found) {

@@ -1,10 +1,10 @@
 //! Reads the objects around a rollout: its workload, Pods, revisions and budgets.
 //!
-//! [`PercentFacts`] describe a StatefulsetRollout, [`steps::StepsFacts`] a Rollout. Both contain
+//! [`StatefulsetRolloutFacts`] describe a StatefulsetRollout, [`rollout::RolloutFacts`] a Rollout. Both contain
 //! [`workload::WorkloadFacts`].
 
 pub mod kind;
-pub mod steps;
+pub mod any;
 pub mod revision;
 pub mod rollout;
 pub mod stored;
@@ -22,7 +22,7 @@ use crate::error::{Failed, Missing};
 use crate::{Session, VerbError};
 
 /// A StatefulsetRollout with its StatefulSet.
-pub struct PercentFacts {
+pub struct StatefulsetRolloutFacts {
     /// The rollout.
     pub rollout: StatefulsetRollout,
     /// The object as the API server returned it.
@@ -31,7 +31,7 @@ pub struct PercentFacts {
     pub workload: Option<WorkloadFacts>,
 }
 
-impl PercentFacts {
+impl StatefulsetRolloutFacts {
     /// Reads everything around a rollout that may not be stored (yet).
     pub async fn fetch(session: &Session, raw: Value) -> Result<Self, VerbError> {
         let rollout: StatefulsetRollout = decoded(&raw, "statefulsetrollout")?;
@@ -93,7 +93,7 @@ pub async fn require_namespace(session: &Session) -> Result<(), VerbError> {
     let namespace = session.namespace.as_str();
     let path = format!("/api/v1/namespaces/{namespace}");
     match session.get(&path, &format!("namespace {namespace}")).await {
-        Err(VerbError::NotFound(_)) => Err(Missing::Namespace(session.place()).into()),
+        Err(VerbError::NotFound(_)) => Err(Missing::Namespace(session.search_scope()).into()),
         // Who may not look at namespaces may well look into this one.
         _ => Ok(()),
     }

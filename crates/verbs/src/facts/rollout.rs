@@ -1,62 +1,105 @@
-//! The facts of a Rollout or a StatefulsetRollout, for callers that treat both alike.
+//! Reads the objects around a Rollout.
 
 use cluster::Front;
+use engine::front::rollout::{ConditionKind, Phase};
+use engine::history::ReleaseHistory;
+use engine::reason::Reason;
+use engine::rejection::Rejection;
+use resources::progress::RolloutProgress;
+use resources::rollout::names::STABLE_REVISION;
+use resources::rollout::{PlanError, Rollout, StepPlan};
+use serde_json::Value;
 
 use super::revision::Revision;
-use super::steps::StepsFacts;
 use super::workload::WorkloadFacts;
-use super::{PercentFacts, decoded};
-use crate::change::rollback::unsupported;
-use crate::find::FoundRollout;
-use crate::{Session, VerbError};
+use super::{decoded, kind};
+use crate::{Session, VerbError, resource};
 
-/// A rollout with what is around it.
-pub enum RolloutFacts {
-    Percent(Box<PercentFacts>),
-    Steps(Box<StepsFacts>),
+/// A Rollout with its workload and BatchRelease.
+pub struct RolloutFacts {
+    /// The Rollout.
+    pub rollout: Rollout,
+    /// The object as the API server returned it.
+    pub raw: Value,
+    /// `None` if the workload is missing or of an unsupported kind.
+    pub workload: Option<WorkloadFacts>,
+    /// Its BatchRelease, during a release.
+    pub release: Option<Value>,
 }
 
 impl RolloutFacts {
-    /// Reads the workload with its Pods, revisions and budgets.
-    pub(crate) async fn fetch(session: &Session, found: &FoundRollout) -> Result<Self, VerbError> {
-        let raw = found.raw.clone();
-        Ok(match found.front {
-            Front::StatefulsetRollout => {
-                Self::Percent(PercentFacts::fetch(session, raw).await?.into())
-            }
-            Front::Rollout => Self::Steps(StepsFacts::fetch(session, raw).await?.into()),
-            Front::BatchRelease => return unsupported(found),
-        })
+    /// Reads everything around a Rollout.
+    pub async fn fetch(session: &Session, raw: Value) -> Result<Self, VerbError> {
+        let rollout: Rollout = decoded(&raw, "rollout")?;
+        let namespace = rollout.metadata.namespace.as_deref().unwrap_or(&session.namespace);
+        let reference = &rollout.spec.workload_ref;
+        let workload = match kind::of(reference) {
+            Some(kind) => WorkloadFacts::read(session, kind, namespace, &reference.name).await?,
+            None => None,
+        };
+        let release = release(session, &rollout).await;
+        Ok(Self { rollout, raw, workload, release })
     }
 
-    /// The rollout alone.
-    pub(crate) fn bare(found: &FoundRollout) -> Result<Self, VerbError> {
-        let (raw, workload) = (found.raw.clone(), None);
-        Ok(match found.front {
-            Front::StatefulsetRollout => {
-                let rollout = decoded(&raw, "statefulsetrollout")?;
-                Self::Percent(PercentFacts { rollout, raw, workload }.into())
-            }
-            Front::Rollout => {
-                let rollout = decoded(&raw, "rollout")?;
-                Self::Steps(StepsFacts { rollout, raw, workload, release: None }.into())
-            }
-            Front::BatchRelease => return unsupported(found),
-        })
-    }
-
-    pub fn workload(&self) -> Option<&WorkloadFacts> {
-        match self {
-            Self::Percent(it) => it.workload.as_ref(),
-            Self::Steps(it) => it.workload.as_ref(),
+    /// The revisions that finished.
+    pub(crate) fn history(&self) -> ReleaseHistory {
+        let recorded =
+            self.rollout.status.as_ref().map(|status| ReleaseHistory::from(&status.history));
+        let mut history = recorded.unwrap_or_default();
+        // Another operator keeps no record.
+        if history.is_empty()
+            && let Some(before) = self.before_release()
+        {
+            history.record(&before.hash, true);
         }
+        history
     }
 
     /// The revision that finished last, if the cluster still has it.
     pub fn stable(&self) -> Option<&Revision> {
-        match self {
-            Self::Percent(it) => it.stable(),
-            Self::Steps(it) => it.stable(),
-        }
+        self.workload.as_ref()?.revision(self.history().stable()?)
     }
+
+    /// The rejection that is held, unless the workload shows that it has just ended.
+    pub(crate) fn held(&self) -> Option<Rejection> {
+        let ended = self.workload.as_ref().is_some_and(|it| crate::rejected::has_ended(&it.raw));
+        crate::rejected::held(&self.raw).filter(|_| !ended)
+    }
+
+    /// Whether the Rollout waits to be told which revision is stable.
+    pub(crate) fn awaits_target(&self) -> bool {
+        RolloutProgress::of(&self.rollout)
+            .conditions
+            .get(ConditionKind::StableRevisionKnown)
+            .is_some_and(|it| it.known_reason() == Some(Reason::StableRevisionUnknown))
+    }
+
+    /// The revision that the Pods ran when the last release began.
+    pub(crate) fn before_release(&self) -> Option<&Revision> {
+        let workload = self.workload.as_ref()?;
+        let recorded = RolloutProgress::of(&self.rollout).canary.and_then(|it| it.stable_revision);
+        let labelled = workload.raw["metadata"]["labels"][STABLE_REVISION].as_str();
+        labelled.into_iter().chain(recorded.as_deref()).find_map(|word| workload.revision(word))
+    }
+}
+
+/// The steps, or why they cannot be followed.
+pub fn plan(rollout: &Rollout) -> Result<StepPlan, PlanError> {
+    StepPlan::of_rollout(&rollout.spec)
+}
+
+/// `deployment web`, as the Rollout names it.
+pub fn workload_title(rollout: &Rollout) -> String {
+    let reference = &rollout.spec.workload_ref;
+    format!("{} {}", kind::named(reference), reference.name)
+}
+
+/// Reads the BatchRelease of a release in progress. It only adds detail, so errors are ignored.
+pub(crate) async fn release(session: &Session, rollout: &Rollout) -> Option<Value> {
+    RolloutProgress::of(rollout).phase.filter(|phase| *phase == Phase::Progressing)?;
+    let releases = resource::collection(Front::BatchRelease, rollout.metadata.namespace.as_deref());
+    session
+        .get(&format!("{releases}/{}", rollout.metadata.name.as_ref()?), "batchrelease")
+        .await
+        .ok()
 }

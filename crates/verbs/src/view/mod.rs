@@ -24,10 +24,10 @@ use serde::{Serialize, Serializer};
 
 use self::batch::BatchSummary;
 use self::check::CheckView;
-use self::percent::{PercentSummary, PercentView};
-use self::steps::{StepsSummary, StepsView};
-use crate::facts::steps::StepsFacts;
-use crate::facts::{PercentFacts, decoded};
+use self::percent::{PercentSummary, StatefulsetRolloutView};
+use self::steps::{RolloutView, StepsSummary};
+use crate::facts::rollout::RolloutFacts;
+use crate::facts::{StatefulsetRolloutFacts, decoded};
 use crate::find::FoundRollout;
 use crate::warning::Warning;
 use crate::{Session, VerbError, caveat, diagnosis};
@@ -36,62 +36,62 @@ use crate::{Session, VerbError, caveat, diagnosis};
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(untagged)]
 pub enum RolloutSummary {
-    Percent(PercentSummary),
-    Steps(StepsSummary),
-    Batch(BatchSummary),
+    StatefulsetRollout(PercentSummary),
+    Rollout(StepsSummary),
+    BatchRelease(BatchSummary),
 }
 
 impl RolloutSummary {
     /// Problems that the phase does not show.
     pub fn warnings(&self) -> &[Warning] {
         match self {
-            Self::Percent(it) => &it.warnings,
-            Self::Steps(it) => &it.warnings,
-            Self::Batch(it) => &it.warnings,
+            Self::StatefulsetRollout(it) => &it.warnings,
+            Self::Rollout(it) => &it.warnings,
+            Self::BatchRelease(it) => &it.warnings,
         }
     }
 
     /// The version of its Pod template. A BatchRelease does not say.
     pub fn version(&self) -> &str {
         match self {
-            Self::Percent(it) => &it.version,
-            Self::Steps(it) => &it.version,
-            Self::Batch(_) => "",
+            Self::StatefulsetRollout(it) => &it.version,
+            Self::Rollout(it) => &it.version,
+            Self::BatchRelease(_) => "",
         }
     }
 
     /// `25%`, `step 2/3` or the like.
     pub fn progress(&self) -> String {
         match self {
-            Self::Percent(it) => format!("{}%", it.percent),
-            Self::Steps(it) => it.progress(),
-            Self::Batch(it) => format!("batch {}/{}", it.batch, it.plan.len()),
+            Self::StatefulsetRollout(it) => format!("{}%", it.percent),
+            Self::Rollout(it) => it.progress(),
+            Self::BatchRelease(it) => format!("batch {}/{}", it.batch, it.plan.len()),
         }
     }
 
     /// Its group and whose turn it is there.
     pub fn group_words(&self) -> Option<String> {
         match self {
-            Self::Percent(it) => Some(it.group.as_ref()?.words(&it.name)),
-            Self::Steps(it) => Some(it.group.as_ref()?.words(&it.name)),
-            Self::Batch(_) => None,
+            Self::StatefulsetRollout(it) => Some(it.group.as_ref()?.words(&it.name)),
+            Self::Rollout(it) => Some(it.group.as_ref()?.words(&it.name)),
+            Self::BatchRelease(_) => None,
         }
     }
 
     /// The checks of the current or last step.
     pub fn check(&self) -> Option<&CheckView> {
         match self {
-            Self::Percent(it) => it.check.as_ref(),
-            Self::Steps(it) => it.check.as_ref(),
-            Self::Batch(_) => None,
+            Self::StatefulsetRollout(it) => it.check.as_ref(),
+            Self::Rollout(it) => it.check.as_ref(),
+            Self::BatchRelease(_) => None,
         }
     }
 
     pub(crate) fn with_warnings(mut self, more: impl IntoIterator<Item = Warning>) -> Self {
         match &mut self {
-            Self::Percent(it) => it.warnings.extend(more),
-            Self::Steps(it) => it.warnings.extend(more),
-            Self::Batch(it) => it.warnings.extend(more),
+            Self::StatefulsetRollout(it) => it.warnings.extend(more),
+            Self::Rollout(it) => it.warnings.extend(more),
+            Self::BatchRelease(it) => it.warnings.extend(more),
         }
         self
     }
@@ -100,36 +100,40 @@ impl RolloutSummary {
 /// The full view of a rollout of any resource.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(untagged)]
-pub enum RolloutView {
-    Percent(Box<PercentView>),
-    Steps(Box<StepsView>),
-    Batch(Box<BatchSummary>),
+pub enum AnyView {
+    StatefulsetRollout(Box<StatefulsetRolloutView>),
+    Rollout(Box<RolloutView>),
+    BatchRelease(Box<BatchSummary>),
 }
 
-impl RolloutView {
+impl AnyView {
     /// Reads the objects around a rollout and builds its view.
     pub async fn read(session: &Session, found: &FoundRollout) -> Result<Self, VerbError> {
         let raw = found.raw.clone();
         Ok(match found.front {
             Front::StatefulsetRollout => {
-                let mut facts = PercentFacts::fetch(session, raw).await?;
-                let mut view = diagnosis::percent(session, found, &mut facts).await;
-                view.summary.warnings.extend(caveat::of_percent(session, &facts).await);
-                Self::Percent(Box::new(view))
+                let mut facts = StatefulsetRolloutFacts::fetch(session, raw).await?;
+                let mut view = diagnosis::statefulset_rollout(session, found, &mut facts).await;
+                view.summary.warnings.extend(caveat::of_statefulset_rollout(session, &facts).await);
+                Self::StatefulsetRollout(Box::new(view))
             }
             Front::Rollout => {
-                let mut facts = StepsFacts::fetch(session, raw).await?;
-                let mut view = diagnosis::steps(session, found, &mut facts).await;
-                view.summary.warnings.extend(caveat::of_steps(session, &facts).await);
-                Self::Steps(Box::new(view))
+                let mut facts = RolloutFacts::fetch(session, raw).await?;
+                let mut view = diagnosis::rollout(session, found, &mut facts).await;
+                view.summary.warnings.extend(caveat::of_rollout(session, &facts).await);
+                Self::Rollout(Box::new(view))
             }
             Front::BatchRelease => {
                 let release: BatchRelease = decoded(&raw, "batchrelease")?;
                 let reference = release.spec.workload_ref.clone().unwrap_or_default();
                 let workload = crate::find::workload(session, &found.namespace, &reference).await?;
-                Self::Batch(Box::new(
-                    diagnosis::batch(session, found, BatchSummary::of(&release, workload.as_ref()))
-                        .await,
+                Self::BatchRelease(Box::new(
+                    diagnosis::batch_release(
+                        session,
+                        found,
+                        BatchSummary::of(&release, workload.as_ref()),
+                    )
+                    .await,
                 ))
             }
         })
@@ -138,9 +142,9 @@ impl RolloutView {
     /// The cause and the ways out.
     pub fn diagnosis(&self) -> &diagnosis::Diagnosis {
         match self {
-            Self::Percent(it) => &it.diagnosis,
-            Self::Steps(it) => &it.diagnosis,
-            Self::Batch(it) => &it.diagnosis,
+            Self::StatefulsetRollout(it) => &it.diagnosis,
+            Self::Rollout(it) => &it.diagnosis,
+            Self::BatchRelease(it) => &it.diagnosis,
         }
     }
 }

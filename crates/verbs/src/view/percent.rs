@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use cluster::Front;
-use engine::account::PodState;
 use engine::front::statefulset_rollout::Phase;
 use engine::front::statefulset_rollout::plan::guard;
+use engine::world::PodState;
 use jiff::Timestamp;
 use resources::group::GroupStatus;
 use resources::progress::{Reported, StatefulsetRolloutProgress};
@@ -18,7 +18,7 @@ use super::check::CheckView;
 use super::rules::RulesView;
 use super::workload::{BudgetView, PodView, RevisionView, budgets, ordinal, revisions};
 use crate::diagnosis::Diagnosis;
-use crate::facts::PercentFacts;
+use crate::facts::StatefulsetRolloutFacts;
 use crate::warning::{self, Warning};
 
 /// The summary of a StatefulsetRollout.
@@ -82,7 +82,7 @@ pub struct PercentSummary {
 /// A StatefulsetRollout with its budgets, revisions and Pods.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct PercentView {
+pub struct StatefulsetRolloutView {
     #[serde(flatten)]
     pub summary: PercentSummary,
     #[serde(flatten)]
@@ -165,9 +165,9 @@ impl PercentSummary {
     }
 }
 
-impl PercentView {
+impl StatefulsetRolloutView {
     /// Builds the view.
-    pub fn of(facts: &PercentFacts) -> Self {
+    pub fn of(facts: &StatefulsetRolloutFacts) -> Self {
         let status = StatefulsetRolloutProgress::of(&facts.rollout);
         let leaked: Vec<&str> = status
             .pods

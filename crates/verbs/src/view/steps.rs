@@ -6,8 +6,7 @@ use engine::explain::BatchDetails;
 use engine::front::rollout::{Phase, Reason, StepState};
 use jiff::Timestamp;
 use resources::group::GroupStatus;
-use resources::progress::Share;
-use resources::progress::{BatchReleaseProgress, Reported, RolloutProgress};
+use resources::progress::{BatchReleaseProgress, Reported, RolloutProgress, Share};
 use resources::rejection::RejectedStatus;
 use resources::rollout::Rollout;
 use resources::statefulset_rollout::pod_version;
@@ -21,11 +20,11 @@ use super::workload::{BudgetView, RevisionView, budgets, revisions};
 use super::{Blocked, generations, serialize_name, traffic};
 use crate::diagnosis::Diagnosis;
 use crate::facts::kind;
-use crate::facts::steps::{StepsFacts, plan};
+use crate::facts::rollout::{RolloutFacts, plan};
 use crate::facts::workload::replicas;
+use crate::group;
 use crate::state::{RolloutState, held};
-use crate::warning::Warning;
-use crate::{group, warning};
+use crate::warning::{self, Warning};
 
 /// The summary of a Rollout.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -359,7 +358,7 @@ impl ReplicaCounts {
 
 /// A Rollout with its steps, budgets, revisions and Pods.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct StepsView {
+pub struct RolloutView {
     #[serde(flatten)]
     pub summary: StepsSummary,
     #[serde(flatten)]
@@ -376,9 +375,9 @@ pub struct StepsView {
     pub workload_name: Option<(&'static str, String)>,
 }
 
-impl StepsView {
+impl RolloutView {
     /// Builds the view.
-    pub fn of(facts: &StepsFacts) -> Self {
+    pub fn of(facts: &RolloutFacts) -> Self {
         let workload = facts.workload.as_ref();
         let summary =
             StepsSummary::of(&facts.rollout, workload.map(|it| &it.raw), facts.release.as_ref());

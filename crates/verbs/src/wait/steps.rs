@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::{Goal, WaitState};
 use crate::facts::kind;
-use crate::facts::steps::plan;
+use crate::facts::rollout::plan;
 use crate::rejected::has_ended;
 use crate::state::RolloutState;
 use crate::view::batch::BatchSummary;

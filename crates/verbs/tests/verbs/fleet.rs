@@ -1,6 +1,7 @@
 //! Nodes, groups and leaks: what the views say, and what the verbs write.
 
-use engine::explain::{ObjectName, Remedy};
+use engine::remedy::Remedy;
+use engine::world::ObjectName;
 use fakeapi::{FakeApi, embedded, web};
 use resources::update_rules::{GROUP, UPDATE_BY};
 use serde_json::{Value, json};
@@ -11,8 +12,8 @@ use verbs::find::find;
 use verbs::list::ListedRollout;
 use verbs::name::{RolloutName, object};
 use verbs::observe::Observation;
-use verbs::sighting::Sighting;
-use verbs::view::RolloutView;
+use verbs::shown::ShownRollout;
+use verbs::view::AnyView;
 use verbs::wait::{Goal, WaitState};
 
 use crate::view::view_of;
@@ -170,7 +171,7 @@ async fn a_version_that_has_leaked_to_all_pods_can_still_be_approved_or_aborted(
     let api = FakeApi::rolling_out().with("/api/v1/namespaces/default/pods", &json!({"items": []}));
     let view = view_of(api.clone(), &rollout).await;
     assert!(column(&view["next"], "command")[0].ends_with("--percent 100"), "{view}");
-    let seen = Sighting::read(&api.session(), &name("tester")).await.unwrap();
+    let seen = ShownRollout::read(&api.session(), &name("tester")).await.unwrap();
     assert_eq!(seen.listed().activity, RolloutActivity::Approval);
     assert_eq!(seen.facts.stable().unwrap().version, "v1");
     let actions: Vec<_> = offers(&seen).iter().map(|it| it.action).collect();
@@ -212,7 +213,7 @@ async fn a_release_that_selects_other_nodes_is_warned_of() {
             .await
             .unwrap();
         let found = find(&session, &name("web")).await.unwrap();
-        let view = json!(RolloutView::read(&session, &found).await.unwrap());
+        let view = json!(AnyView::read(&session, &found).await.unwrap());
         let said = column(&view["warnings"], "message").concat();
         assert!(said.contains("loses 3 of its 3 Nodes") && said.contains(expected), "{said}");
     }

@@ -11,7 +11,7 @@ use verbs::change::{RolloutVerb, apply};
 use verbs::history::history;
 use verbs::name::object;
 use verbs::observe::Observation;
-use verbs::sighting::Sighting;
+use verbs::shown::ShownRollout;
 use verbs::wait::{Goal, WaitState, percent};
 
 const TESTER: &str =
@@ -126,7 +126,7 @@ async fn a_retry_says_who_releases_the_revision() {
 async fn every_view_shows_the_hold_and_offers_only_a_retry() {
     for (api, name) in [by_percent(true), by_steps("v2")] {
         let session = api.session();
-        let mut seen = Sighting::read(&session, &object(name).unwrap()).await.unwrap();
+        let mut seen = ShownRollout::read(&session, &object(name).unwrap()).await.unwrap();
         assert_eq!(seen.listed().activity, RolloutActivity::Stuck);
         assert_eq!(Vec::from_iter(offers(&seen).iter().map(|it| it.action)), [Action::Retry]);
         let verdict = Observation::at(&session, &seen.found, &[Goal::Done]).await.unwrap().verdict;
@@ -155,7 +155,7 @@ async fn a_wait_after_a_retry_does_not_fail_on_the_old_status() {
     let (rollout, mut deployment) = held_objects("v2");
     deployment["metadata"]["annotations"][ANNOTATION] = json!(RETRY);
     let session = FakeApi::in_steps_with(&rollout, &deployment).session();
-    let seen = Sighting::read(&session, &object("web").unwrap()).await.unwrap();
+    let seen = ShownRollout::read(&session, &object("web").unwrap()).await.unwrap();
     let verdict = Observation::at(&session, &seen.found, &[Goal::Done]).await.unwrap().verdict;
     assert!(matches!(verdict, WaitState::Waiting(_)), "{verdict:?}");
 }

@@ -1,10 +1,11 @@
-use engine::explain::{ObjectName, Remedy};
+use engine::remedy::Remedy;
+use engine::world::ObjectName;
 use fakeapi::FakeApi;
 use fakeapi::web::{deployment, rollout};
 use resources::update_rules::{MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST, UpdateRules};
 use serde_json::{Value, json};
 use verbs::find::find;
-use verbs::view::RolloutView;
+use verbs::view::AnyView;
 use verbs::view::rules::{order, pace};
 
 #[tokio::test(start_paused = true)]
@@ -16,7 +17,7 @@ async fn a_workload_scaled_down_to_one_pod_keeps_it_until_the_last_step() {
         let release = json!({"status": {"initialReplicas": initial}});
         let session = FakeApi::in_steps_with(&rollout(), &workload).with(path, &release).session();
         let found = find(&session, &verbs::name::object("web").unwrap()).await.unwrap();
-        let Ok(RolloutView::Steps(view)) = RolloutView::read(&session, &found).await else {
+        let Ok(AnyView::Rollout(view)) = AnyView::read(&session, &found).await else {
             panic!("not a Rollout")
         };
         assert_eq!(view.steps.iter().filter_map(|step| step.pods).collect::<Vec<_>>(), expected);
@@ -33,7 +34,7 @@ pub(crate) async fn view_of(api: FakeApi, rollout: &Value) -> Value {
     let session = api.with(&path, rollout).session();
     let found =
         find(&session, &verbs::name::object(&name).expect("a name")).await.expect("it is served");
-    json!(RolloutView::read(&session, &found).await.expect("it is served"))
+    json!(AnyView::read(&session, &found).await.expect("it is served"))
 }
 
 #[tokio::test(start_paused = true)]

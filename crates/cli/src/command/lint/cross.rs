@@ -8,7 +8,7 @@ use resources::progress::Share;
 use resources::rollout::{Rollout, StepPause, StepPlan, WorkloadRef, settings_of, to_stored};
 use serde_json::Value;
 use verbs::facts::kind;
-use verbs::facts::steps::plan;
+use verbs::facts::rollout::plan;
 use verbs::facts::workload::replicas;
 use verbs::view::plan::targets;
 

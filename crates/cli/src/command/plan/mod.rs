@@ -15,7 +15,7 @@ use std::path::PathBuf;
 
 use cluster::{Front, Kind};
 use serde_json::Value;
-use verbs::facts::steps::StepsFacts;
+use verbs::facts::rollout::RolloutFacts;
 use verbs::find::find;
 use verbs::name::RolloutName;
 use verbs::{RefusalReason, Session};
@@ -89,7 +89,7 @@ async fn of_name(flags: &PlanArgs, name: &RolloutName, out: &mut Out) -> Command
             print_percent(flags, &planned.with(checks, group), out)
         }
         Front::Rollout => {
-            let facts = StepsFacts::fetch(&session, found.raw.clone()).await?;
+            let facts = RolloutFacts::fetch(&session, found.raw.clone()).await?;
             let workload = facts.workload.as_ref().map(|workload| &workload.raw);
             let state = verbs::state::RolloutState::of(&facts.rollout, workload);
             let source = steps::ReplicaSource {

@@ -18,7 +18,7 @@ use resources::statefulset_rollout::{Desired, drift, immutable_changes};
 use serde::Serialize;
 use serde_json::{Value, json};
 use verbs::facts::workload::WorkloadFacts;
-use verbs::facts::{PercentFacts, require_namespace};
+use verbs::facts::{StatefulsetRolloutFacts, require_namespace};
 use verbs::view::rules::RulesView;
 use verbs::{Session, resource};
 
@@ -163,7 +163,7 @@ pub(super) async fn planned(
     budgets: &[CachedBudget],
 ) -> Result<PercentPlan, Failure> {
     // Before the caches, which would only time out where this says what is wrong.
-    let workload = PercentFacts::fetch(session, object.clone()).await?.workload;
+    let workload = StatefulsetRolloutFacts::fetch(session, object.clone()).await?.workload;
     let caches = filled(session).await?;
     let settings = Settings::default();
     let text = |field: &str| object["metadata"][field].as_str().unwrap_or_default();

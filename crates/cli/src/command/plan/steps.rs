@@ -14,7 +14,7 @@ use resources::update_rules::UpdateRules;
 use serde::Serialize;
 use serde_json::Value;
 use verbs::Session;
-use verbs::facts::steps::plan;
+use verbs::facts::rollout::plan;
 use verbs::facts::workload::replicas;
 use verbs::facts::{decoded, kind};
 use verbs::state::RolloutState;

@@ -6,11 +6,12 @@ use cluster::{Clock, Front};
 use resources::rollout::names::IN_PROGRESSING;
 use serde_json::{Value, json};
 use verbs::change::RolloutVerb;
-use verbs::facts::steps::StepsFacts;
+use verbs::facts::rollout::RolloutFacts;
 use verbs::find::find;
 use verbs::name::{NamedKind, RolloutName};
 use verbs::observe::Observation;
-use verbs::view::steps::StepsView;
+use verbs::view::steps::RolloutView;
+use verbs::view::workload::PodView;
 use verbs::wait::{Goal, WaitState};
 use verbs::{Session, resource};
 
@@ -71,8 +72,8 @@ pub(crate) async fn play(
 }
 
 /// Reads the view of the demo's rollout.
-pub(crate) async fn view(session: &Session) -> Result<StepsView, Failure> {
-    Ok(StepsView::of(&StepsFacts::fetch(session, find(session, &name()).await?.raw).await?))
+pub(crate) async fn view(session: &Session) -> Result<RolloutView, Failure> {
+    Ok(RolloutView::of(&RolloutFacts::fetch(session, find(session, &name()).await?.raw).await?))
 }
 
 pub(super) fn name() -> RolloutName {
@@ -137,10 +138,48 @@ pub(super) async fn watched(
 pub(super) async fn observe(
     session: &Session,
     goal: Goal,
-) -> Result<(WaitState, StepsView), Failure> {
+) -> Result<(WaitState, RolloutView), Failure> {
     let found = find(session, &name()).await?;
     let poll = Observation::at(session, &found, &[goal]).await?;
-    Ok((poll.verdict, StepsView::of(&StepsFacts::fetch(session, found.raw).await?)))
+    let view = RolloutView::of(&RolloutFacts::fetch(session, found.raw).await?);
+    // A goal can be reached while Pods still come and go, whose numbers would not add up.
+    let is_settled =
+        pods(&view).all(|it| it.ready) && pods(&view).count() == view.summary.replicas as usize;
+    let verdict = match poll.verdict {
+        WaitState::Reached(what) if !is_settled => WaitState::Waiting(what),
+        other => other,
+    };
+    Ok((verdict, view))
+}
+
+/// Shows the Rollout until it is back at its stable revision.
+pub(super) async fn rolled_back(
+    session: &Session,
+    printer: &mut DemoPrinter,
+    out: &mut Out,
+    clock: &Clock,
+) -> CommandResult {
+    let poll = async || {
+        let (verdict, view) = observe(session, Goal::Done).await?;
+        // The failure is expected until the rollback has begun.
+        let verdict = match verdict {
+            WaitState::Failed(why) | WaitState::Blocked { message: why, .. } => {
+                WaitState::Waiting(why)
+            }
+            other => other,
+        };
+        Ok((verdict, view))
+    };
+    printer.watch(out, clock, poll).await
+}
+
+/// Whether a Pod was restarted and is still not ready.
+pub(super) fn has_crash(view: &RolloutView) -> bool {
+    pods(view).any(|it| !it.ready && it.restarts > Some(0))
+}
+
+fn pods(view: &RolloutView) -> impl Iterator<Item = &PodView> {
+    view.revisions.iter().flat_map(|it| &it.pods)
 }
 
 #[cfg(test)]

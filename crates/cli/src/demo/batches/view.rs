@@ -1,11 +1,12 @@
 //! Renders the Rollout demo.
 
 use verbs::state::RolloutState;
-use verbs::view::steps::StepsView;
+use verbs::view::steps::RolloutView;
 use verbs::view::workload::{PodView, RevisionView};
 
+use super::has_crash;
 use crate::demo::printer::DemoView;
-use crate::demo::text::{on_two_lines, ready, ready_by_version};
+use crate::demo::text::{on_two_lines, pods_by_version, ready};
 use crate::show::grid::{legend, mark, share_bar};
 use crate::show::paint::{Paint, Tone};
 use crate::show::steps::table;
@@ -13,7 +14,7 @@ use crate::show::steps::table;
 /// Pods of a Deployment that are shown beside each other.
 const GROUP: usize = 10;
 
-impl DemoView for StepsView {
+impl DemoView for RolloutView {
     fn picture(&self, paint: Paint, width: usize) -> String {
         let all = &self.summary;
         let updated = u32::try_from(all.updated_replicas).unwrap_or(0);
@@ -31,8 +32,7 @@ impl DemoView for StepsView {
     }
 
     fn sentence(&self, paint: Paint) -> String {
-        let ready = ready_by_version(&self.revisions);
-        format!("{}  {ready}; waits for {}", state(self, paint), waits(self))
+        format!("{}; {}", state(self, paint), pods_by_version(&self.revisions))
     }
 
     fn reason(&self) -> &str {
@@ -41,7 +41,7 @@ impl DemoView for StepsView {
 }
 
 /// Phase and step.
-fn state(view: &StepsView, paint: Paint) -> String {
+fn state(view: &RolloutView, paint: Paint) -> String {
     let all = &view.summary;
     if is_behind(view) {
         return paint.text(Tone::Faint, "· waiting for the operator");
@@ -54,27 +54,33 @@ fn state(view: &StepsView, paint: Paint) -> String {
         return paint.text(Tone::Busy, "◌ Starting");
     }
     let (mark, tone) = crate::show::rollout::mark(all);
-    let step = if all.state.is_in_progress() && all.step > 0 {
-        format!(", step {} of {}", all.step, all.steps)
-    } else {
-        String::new()
+    let step = format!("step {} of {}", all.step, all.steps);
+    let words = match all.state {
+        RolloutState::Approval(_) => format!("{step} waits for approval"),
+        RolloutState::Checking(..) => format!("{step} waits for its checks"),
+        RolloutState::CheckFailed(_) => format!("{step} failed its checks"),
+        RolloutState::Updating(_) if has_crash(view) => {
+            return paint.text(Tone::Bad, &format!("✖ {step} goes no further"));
+        }
+        RolloutState::Updating(_) => format!("{step} waits for its Pods"),
+        _ => verbs::view::name_of(all.phase.as_ref()).to_string(),
     };
-    paint.text(tone, &format!("{mark} {}{step}", verbs::view::name_of(all.phase.as_ref())))
+    paint.text(tone, &format!("{mark} {words}"))
 }
 
-fn waits(view: &StepsView) -> String {
+fn waits(view: &RolloutView) -> String {
     if is_behind(view) { "the next reconcile".to_owned() } else { view.summary.waits_for.clone() }
 }
 
 /// What is shown is of the step before. In the midst of a release the operator's own writes are
 /// unseen for a moment, and say nothing.
-fn is_behind(view: &StepsView) -> bool {
+fn is_behind(view: &RolloutView) -> bool {
     let all = &view.summary;
     !all.current && matches!(all.state, RolloutState::Unseen | RolloutState::Healthy)
 }
 
 /// The Pods of the template first, ten to a group, at most `width` characters a line.
-fn pods(view: &StepsView, paint: Paint, width: usize) -> String {
+fn pods(view: &RolloutView, paint: Paint, width: usize) -> String {
     let of = |revision: &RevisionView| revision.roles.contains(&"update");
     let mut pods: Vec<(&PodView, bool)> = view
         .revisions

@@ -6,7 +6,7 @@ use cluster::Clock;
 use engine::analysis::Verdict;
 use verbs::Session;
 use verbs::view::check::CheckView;
-use verbs::view::steps::StepsView;
+use verbs::view::steps::RolloutView;
 use verbs::wait::{Goal, WaitState};
 
 use self::metrics::SLUGGISH;
@@ -15,8 +15,8 @@ use super::printer::{DemoPrinter, DemoView};
 use super::setup::wait_for_webhook;
 use crate::exit::{CommandResult, Exit};
 use crate::out::Out;
-use crate::show::gate;
 use crate::show::paint::Paint;
+use crate::show::step_check;
 
 const MANIFEST: &str = include_str!("web.yaml");
 
@@ -59,21 +59,7 @@ pub(crate) async fn play(
     }
 
     printer.step(out, "3/3  the operator rolls back by itself, as `onFailure: RollBack` asks")?;
-    if let Some(check) = batches::view(session).await?.summary.check {
-        printer.say(out, &check.status.summary(), clock.now())?;
-    }
-    let poll = async || {
-        let (verdict, view) = batches::observe(session, Goal::Done).await?;
-        // The failure is what this step expects, until the rollback has begun.
-        let verdict = match verdict {
-            WaitState::Failed(why) | WaitState::Blocked { message: why, .. } => {
-                WaitState::Waiting(why)
-            }
-            other => other,
-        };
-        Ok((verdict, view))
-    };
-    printer.watch(out, clock, poll).await
+    batches::rolled_back(session, &mut printer, out, clock).await
 }
 
 /// The goal of the second step.
@@ -95,11 +81,11 @@ pub(crate) fn commands(sluice: &str) -> String {
 }
 
 /// The Rollout with the table of its checks.
-struct Checked(StepsView);
+struct Checked(RolloutView);
 
 impl DemoView for Checked {
     fn picture(&self, paint: Paint, width: usize) -> String {
-        self.0.picture(paint, width) + &gate::table(self.0.summary.check.as_ref(), paint)
+        self.0.picture(paint, width) + &step_check::table(self.0.summary.check.as_ref(), paint)
     }
 
     fn sentence(&self, paint: Paint) -> String {

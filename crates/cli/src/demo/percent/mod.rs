@@ -1,13 +1,13 @@
-//! `sluice demo`: a StatefulsetRollout to 25 and to 100 percent, each step watched until it is done.
+//! `sluice demo percent`: a StatefulsetRollout to 25 and to 100 percent, each step watched until it is done.
 
 mod view;
 
 use cluster::{Clock, Front};
 use serde_json::{Value, json};
-use verbs::facts::PercentFacts;
+use verbs::facts::StatefulsetRolloutFacts;
 use verbs::find::find;
 use verbs::name::{NamedKind, RolloutName};
-use verbs::view::percent::PercentView;
+use verbs::view::percent::StatefulsetRolloutView;
 use verbs::wait::{Goal, check_goals};
 use verbs::{Session, VerbError, resource};
 
@@ -55,13 +55,13 @@ pub(crate) async fn play(
 }
 
 /// Reads the view of the demo's rollout.
-pub(crate) async fn view(session: &Session) -> Result<PercentView, Failure> {
-    Ok(PercentView::of(&read(session).await?))
+pub(crate) async fn view(session: &Session) -> Result<StatefulsetRolloutView, Failure> {
+    Ok(StatefulsetRolloutView::of(&read(session).await?))
 }
 
-async fn read(session: &Session) -> Result<PercentFacts, VerbError> {
+async fn read(session: &Session) -> Result<StatefulsetRolloutFacts, VerbError> {
     let name = RolloutName { kind: Some(NamedKind::StatefulsetRollout), name: NAME.to_owned() };
-    PercentFacts::fetch(session, find(session, &name).await?.raw).await
+    StatefulsetRolloutFacts::fetch(session, find(session, &name).await?.raw).await
 }
 
 async fn apply(session: &Session, channel: Option<&str>) -> Result<(), Failure> {
@@ -104,7 +104,7 @@ async fn watched(
 ) -> CommandResult {
     let poll = async || {
         let facts = read(session).await?;
-        Ok((check_goals(&facts.rollout, &[Goal::Done]), PercentView::of(&facts)))
+        Ok((check_goals(&facts.rollout, &[Goal::Done]), StatefulsetRolloutView::of(&facts)))
     };
     printer.watch(out, clock, poll).await
 }

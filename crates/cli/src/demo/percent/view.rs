@@ -1,17 +1,17 @@
 //! Renders the StatefulsetRollout demo.
 
-use verbs::view::percent::PercentView;
+use verbs::view::percent::StatefulsetRolloutView;
 use verbs::view::workload::RevisionView;
 
 use crate::demo::printer::DemoView;
-use crate::demo::text::{on_two_lines, ready, ready_by_version};
+use crate::demo::text::{on_two_lines, pods_by_version, ready};
 use crate::show::fold::fold;
 use crate::show::grid::{bar, grid, legend};
 use crate::show::mark::of_percent;
 use crate::show::paint::{Paint, Tone};
 use crate::show::tree::describe_budget;
 
-impl DemoView for PercentView {
+impl DemoView for StatefulsetRolloutView {
     fn picture(&self, paint: Paint, width: usize) -> String {
         picture(self, paint, width)
     }
@@ -26,7 +26,7 @@ impl DemoView for PercentView {
 }
 
 /// Some lines for a terminal.
-fn picture(view: &PercentView, paint: Paint, width: usize) -> String {
+fn picture(view: &StatefulsetRolloutView, paint: Paint, width: usize) -> String {
     let all = &view.summary;
     let mut text =
         format!("{} {:>3}%  {}\n", bar(view, paint, 40), all.percent, state(view, paint),);
@@ -47,22 +47,17 @@ fn picture(view: &PercentView, paint: Paint, width: usize) -> String {
 }
 
 /// One line for a log.
-fn sentence(view: &PercentView, paint: Paint) -> String {
-    let budget = view
-        .budgets
-        .iter()
-        .map(|budget| format!("; budget allows {}", budget.disruptions_allowed))
-        .collect::<String>();
-    let ready = ready_by_version(&view.revisions);
-    let reason = match view.summary.reason.as_str() {
-        reason if view.summary.current && !reason.is_empty() => format!("; {reason}"),
-        _ => String::new(),
-    };
-    format!("{}  {ready}{budget}{reason}", state(view, paint))
+fn sentence(view: &StatefulsetRolloutView, paint: Paint) -> String {
+    format!(
+        "{} at {}%; {}",
+        state(view, paint),
+        view.summary.percent,
+        pods_by_version(&view.revisions)
+    )
 }
 
 /// The phase, once it is that of the step that is shown.
-fn state(view: &PercentView, paint: Paint) -> String {
+fn state(view: &StatefulsetRolloutView, paint: Paint) -> String {
     if !view.summary.current {
         return paint.text(Tone::Faint, "· waiting for the operator");
     }

@@ -7,8 +7,8 @@ use std::cell::Cell;
 use cluster::Clock;
 use verbs::Session;
 use verbs::change::RolloutVerb;
-use verbs::view::steps::StepsView;
-use verbs::wait::{Goal, WaitState};
+use verbs::view::steps::RolloutView;
+use verbs::wait::Goal;
 
 use self::proxy::{Answers, BURST};
 use super::batches::{self, IMAGE, NAME};
@@ -40,13 +40,7 @@ pub(crate) async fn play(
     let note = "a stand-in for a Gateway works out from these objects where each request goes";
     printer.say(out, note, clock.now())?;
     batches::apply(session, MANIFEST, channel).await?;
-    let poll = async || {
-        let (verdict, view) = batches::observe(session, Goal::Done).await?;
-        // The Rollout is healthy before the Pods are.
-        let is_up = view.summary.ready_replicas >= i64::from(view.summary.replicas);
-        Ok((if is_up { verdict } else { WaitState::Waiting(String::new()) }, view))
-    };
-    let mut exit = printer.watch(out, clock, poll).await?;
+    let mut exit = batches::watched(session, &mut printer, out, clock, Goal::Done).await?;
 
     let (sent, failed) = (Cell::new(0), Cell::new(0));
     for (index, (title, goal)) in STEPS.into_iter().enumerate() {
@@ -86,7 +80,7 @@ pub(super) fn routes(namespace: &str) -> String {
 }
 
 /// The Rollout with the answers to the latest requests.
-struct Routed(StepsView, Answers);
+struct Routed(RolloutView, Answers);
 
 impl DemoView for Routed {
     fn picture(&self, paint: Paint, width: usize) -> String {

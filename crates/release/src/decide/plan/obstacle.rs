@@ -30,7 +30,7 @@ impl Planner<'_> {
             ));
         }
         let steps = match live.rollout {
-            Some(AnyRollout::BySteps(it)) if it.phase == Some(Phase::Progressing) => {
+            Some(AnyRollout::Rollout(it)) if it.phase == Some(Phase::Progressing) => {
                 Some(it.steps.len())
             }
             _ => None,

@@ -107,7 +107,7 @@ impl<'a> Planner<'a> {
     /// The callback that ends a release can be ahead of the watch on the rollout's status.
     fn status_lags(&self, last: &TargetRecord, live: WorkloadObjects<'_>) -> bool {
         let viewer = self.input.viewer;
-        let Some(AnyRollout::ByPercent(rollout)) = live.rollout else { return false };
+        let Some(AnyRollout::StatefulsetRollout(rollout)) = live.rollout else { return false };
         let written = last.observed.receipt.as_ref().map(|it| it.generation);
         rollout.common.metadata.generation <= written
             && last

@@ -84,6 +84,6 @@ impl Planner<'_> {
 }
 
 fn is_autoscaled(live: WorkloadObjects<'_>) -> bool {
-    matches!(live.rollout, Some(AnyRollout::ByPercent(it))
+    matches!(live.rollout, Some(AnyRollout::StatefulsetRollout(it))
         if it.common.metadata.manifest()["spec"]["statefulset"]["spec"]["replicas"].is_null())
 }

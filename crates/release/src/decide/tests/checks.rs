@@ -341,7 +341,7 @@ fn an_answer_reaches_only_the_verdict_that_it_was_given_to() {
         for (rollout, is_meant, state) in [(&failed, true, Running), (&later, false, Failed)] {
             let (budget, live) = (Value::Null, LiveRollout::read(rollout));
             let mut objects = Objects { budget, rollout: json!({}), deployment: None, check: None };
-            checks::stamp(&mut objects, &release.targets[0], Some(AnyRollout::BySteps(&live)));
+            checks::stamp(&mut objects, &release.targets[0], Some(AnyRollout::Rollout(&live)));
             let written = &objects.rollout["metadata"]["annotations"][annotation];
             assert_eq!(written.is_string(), is_meant, "{annotation}");
             observe_rollout(&mut release, rollout.clone());
@@ -377,7 +377,7 @@ fn a_rollback_names_the_check_only_where_the_operator_will_not_run_it() {
         let change = json!({"metadata": {"annotations": {CHECK_ANNOTATION: "web-dev"}},
             "status": {"history": {"finished": [finished]}, "check": {"revision": checked}}});
         let live = LiveRollout::read(&patched(failed.clone(), &change));
-        let (live, target) = (AnyRollout::BySteps(&live), &release.targets[0]);
+        let (live, target) = (AnyRollout::Rollout(&live), &release.targets[0]);
         let deployment = Some(json!({"spec": {"template": template(image)}}));
         let mut objects =
             Objects { budget: Value::Null, rollout: json!({}), deployment, check: None };

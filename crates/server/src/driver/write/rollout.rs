@@ -22,7 +22,7 @@ impl Writer for RolloutWriter {
     type Rollout = LiveRollout;
 
     fn any(rollout: &LiveRollout) -> AnyRollout<'_> {
-        AnyRollout::BySteps(rollout)
+        AnyRollout::Rollout(rollout)
     }
 
     fn template_holder(found: &Found) -> (ObjectKind, Option<&Value>) {

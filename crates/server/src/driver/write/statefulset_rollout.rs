@@ -16,7 +16,7 @@ impl Writer for StatefulsetRolloutWriter {
     type Rollout = LiveStatefulsetRollout;
 
     fn any(rollout: &LiveStatefulsetRollout) -> AnyRollout<'_> {
-        AnyRollout::ByPercent(rollout)
+        AnyRollout::StatefulsetRollout(rollout)
     }
 
     fn template_holder(found: &Found) -> (ObjectKind, Option<&Value>) {

@@ -23,7 +23,7 @@ use verbs::Session;
 use verbs::commands::Commands;
 
 pub(crate) use scope::{Entry, EntryKey, ScopeRollouts};
-pub(crate) use seen::{Brief, Seen};
+pub(crate) use seen::{RowSummary, Seen};
 pub(super) use watch::RolloutWatcher;
 
 use super::link::ClusterLink;

@@ -229,13 +229,13 @@ impl ScopeRollouts {
         let rollout = rollout.with_workload(workload.map(|it| &**it));
         let before = self.entries.get(&key);
         let grace = match before {
-            _ if rollout.brief.activity != Activity::Unready => None,
-            Some(it) if it.rollout.brief.activity == Activity::Unready => it.grace,
+            _ if rollout.summary.activity != Activity::Unready => None,
+            Some(it) if it.rollout.summary.activity == Activity::Unready => it.grace,
             _ => grace,
         };
         let followed = before.and_then(|it| it.followed);
         let is_same = before.is_some_and(|it| {
-            (&it.rollout.brief, &it.rollout.launch) == (&rollout.brief, &rollout.launch)
+            (&it.rollout.summary, &it.rollout.launch) == (&rollout.summary, &rollout.launch)
         });
         if followed.is_some() || !is_same {
             self.changed.insert(Some(key.0.clone()));

@@ -40,8 +40,8 @@ pub(crate) struct SeenRollout {
     /// The workload's name.
     pub workload: Box<str>,
     pub launch: Option<Box<Launch>>,
-    pub brief: Brief,
-    /// A Rollout as JSON, because its brief also changes with its workload.
+    pub summary: RowSummary,
+    /// A Rollout as JSON, because its summary also changes with its workload.
     steps: Option<Box<str>>,
 }
 
@@ -55,7 +55,7 @@ pub(crate) struct Launch {
 
 /// What `sluice list` says about a rollout.
 #[derive(Clone, PartialEq)]
-pub(crate) struct Brief {
+pub(crate) struct RowSummary {
     pub activity: Activity,
     /// Whether it is stuck while its operator is silent.
     pub needs_operator: bool,
@@ -100,14 +100,14 @@ impl SeenRollout {
         let listed =
             StatefulsetRollout::deserialize(object).map(|it| ListedRollout::of_percent(&it, None));
         let workload = match listed.as_ref().map(|it| &it.summary) {
-            Ok(RolloutSummary::Percent(it)) => &it.workload_name,
+            Ok(RolloutSummary::StatefulsetRollout(it)) => &it.workload_name,
             _ => object["metadata"]["name"].as_str().unwrap_or_default(),
         };
         Self {
             kind: Some(Kind::StatefulSet),
             workload: workload.into(),
             launch: Launch::read(object),
-            brief: Brief::or_unreadable(listed),
+            summary: RowSummary::or_unreadable(listed),
             steps: None,
         }
     }
@@ -127,12 +127,12 @@ impl SeenRollout {
             kind: kind::of(&reference),
             workload: reference.name.into(),
             launch: Launch::read(object),
-            brief: Brief::of_steps(&steps, None),
+            summary: RowSummary::of_steps(&steps, None),
             steps: Some(steps.into()),
         }
     }
 
-    /// The kind of workload that its brief depends on.
+    /// The kind of workload that its summary depends on.
     pub(super) fn depends_on(&self) -> Option<Kind> {
         self.steps.as_ref().and(self.kind)
     }
@@ -140,7 +140,7 @@ impl SeenRollout {
     /// The same rollout beside this workload.
     pub(super) fn with_workload(self, workload: Option<&str>) -> Self {
         let Some(steps) = &self.steps else { return self };
-        Self { brief: Brief::of_steps(steps, workload), ..self }
+        Self { summary: RowSummary::of_steps(steps, workload), ..self }
     }
 }
 
@@ -159,7 +159,7 @@ impl Launch {
     }
 }
 
-impl Brief {
+impl RowSummary {
     fn of_steps(rollout: &str, workload: Option<&str>) -> Self {
         let workload: Option<Value> = workload.and_then(|it| serde_json::from_str(it).ok());
         let list = |it: Rollout| ListedRollout::of_steps(&it, workload.as_ref(), None, None);
@@ -187,11 +187,11 @@ impl Brief {
 
     pub(crate) fn of(listed: &ListedRollout) -> Self {
         let (counts, blocked, message) = match &listed.summary {
-            RolloutSummary::Percent(it) => {
+            RolloutSummary::StatefulsetRollout(it) => {
                 let counts = [it.replicas, it.updated_replicas, it.ready_replicas];
                 (counts, it.blocked.as_ref(), it.reason.clone())
             }
-            RolloutSummary::Steps(it) => {
+            RolloutSummary::Rollout(it) => {
                 let counts = [it.replicas.into(), it.updated_replicas, it.ready_replicas];
                 let message = match it.state {
                     RolloutState::Healthy => String::new(),
@@ -199,7 +199,7 @@ impl Brief {
                 };
                 (counts, it.blocked.as_ref(), message)
             }
-            RolloutSummary::Batch(it) => ([0; 3], None, it.message.clone()),
+            RolloutSummary::BatchRelease(it) => ([0; 3], None, it.message.clone()),
         };
         let [replicas, updated, ready] = counts.map(|it| u32::try_from(it).unwrap_or(0));
         let message = match (listed.activity, blocked) {

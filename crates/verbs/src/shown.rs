@@ -6,19 +6,19 @@ use resources::progress::RolloutProgress;
 use serde_json::{Value, json};
 
 use crate::change::offer::Action;
+use crate::facts::any::AnyFacts;
 use crate::facts::decoded;
-use crate::facts::rollout::RolloutFacts;
 use crate::find::{FoundRollout, find, workload};
 use crate::list::ListedRollout;
 use crate::name::{self, RolloutName};
-use crate::view::{RolloutView, name_of};
+use crate::view::{AnyView, name_of};
 use crate::warning::{Warning, operator_silence};
 use crate::{Session, VerbError, diagnosis, resource};
 
 /// A Rollout or StatefulsetRollout, with as much around it as the session may read.
-pub struct Sighting {
+pub struct ShownRollout {
     pub found: FoundRollout,
-    pub facts: RolloutFacts,
+    pub facts: AnyFacts,
     /// Why `facts` lacks the workload's Pods and revisions.
     pub denial: Option<VerbError>,
     /// The warning about a silent operator.
@@ -27,12 +27,12 @@ pub struct Sighting {
     lone_workload: Option<Value>,
 }
 
-impl Sighting {
+impl ShownRollout {
     /// Reads a rollout with its Pods and revisions.
     pub async fn read(session: &Session, name: &RolloutName) -> Result<Self, VerbError> {
         let silence = operator_silence(session, &session.namespace).await;
         let found = find(session, name).await?;
-        match RolloutFacts::fetch(session, &found).await {
+        match AnyFacts::fetch(session, &found).await {
             Ok(facts) => Ok(Self { found, facts, denial: None, silence, lone_workload: None }),
             Err(denial @ VerbError::Forbidden(_)) => {
                 Ok(Self { denial: Some(denial), ..Self::bare(session, found, silence).await? })
@@ -42,7 +42,10 @@ impl Sighting {
     }
 
     /// Reads only the rollout and its workload, which leaves less time for a conflict.
-    pub(crate) async fn glance(session: &Session, name: &RolloutName) -> Result<Self, VerbError> {
+    pub(crate) async fn read_without_pods(
+        session: &Session,
+        name: &RolloutName,
+    ) -> Result<Self, VerbError> {
         let silence = operator_silence(session, &session.namespace).await;
         Self::bare(session, find(session, name).await?, silence).await
     }
@@ -52,15 +55,15 @@ impl Sighting {
         found: FoundRollout,
         silence: Option<Warning>,
     ) -> Result<Self, VerbError> {
-        let facts = RolloutFacts::bare(&found)?;
+        let facts = AnyFacts::bare(&found)?;
         let lone_workload = match &facts {
-            RolloutFacts::Steps(it) => {
+            AnyFacts::Rollout(it) => {
                 match workload(session, &found.namespace, &it.rollout.spec.workload_ref).await {
                     Err(VerbError::Forbidden(_)) => None,
                     other => other?,
                 }
             }
-            RolloutFacts::Percent(_) => None,
+            AnyFacts::StatefulsetRollout(_) => None,
         };
         Ok(Self { found, facts, denial: None, silence, lone_workload })
     }
@@ -73,21 +76,21 @@ impl Sighting {
     pub fn listed(&self) -> ListedRollout {
         let silence = self.silence.clone();
         match &self.facts {
-            RolloutFacts::Percent(it) => ListedRollout::of_percent(&it.rollout, silence),
-            RolloutFacts::Steps(it) => {
+            AnyFacts::StatefulsetRollout(it) => ListedRollout::of_percent(&it.rollout, silence),
+            AnyFacts::Rollout(it) => {
                 ListedRollout::of_steps(&it.rollout, self.workload(), it.release.as_ref(), silence)
             }
         }
     }
 
     /// What `sluice get` says about it. This may read Events.
-    pub async fn view(&mut self, session: &Session) -> RolloutView {
+    pub async fn view(&mut self, session: &Session) -> AnyView {
         match &mut self.facts {
-            RolloutFacts::Percent(it) => {
-                RolloutView::Percent(diagnosis::percent(session, &self.found, it).await.into())
-            }
-            RolloutFacts::Steps(it) => {
-                RolloutView::Steps(diagnosis::steps(session, &self.found, it).await.into())
+            AnyFacts::StatefulsetRollout(it) => AnyView::StatefulsetRollout(
+                diagnosis::statefulset_rollout(session, &self.found, it).await.into(),
+            ),
+            AnyFacts::Rollout(it) => {
+                AnyView::Rollout(diagnosis::rollout(session, &self.found, it).await.into())
             }
         }
     }
@@ -110,11 +113,11 @@ impl Sighting {
         let rollout = &self.found.raw;
         let (generation, spec) = (&rollout["metadata"]["generation"], &rollout["spec"]);
         let template = match &self.facts {
-            RolloutFacts::Percent(_) => rollout.pointer(ROLLOUT_TEMPLATE),
-            RolloutFacts::Steps(_) => self.workload().and_then(|it| it.pointer(WORKLOAD_TEMPLATE)),
+            AnyFacts::StatefulsetRollout(_) => rollout.pointer(ROLLOUT_TEMPLATE),
+            AnyFacts::Rollout(_) => self.workload().and_then(|it| it.pointer(WORKLOAD_TEMPLATE)),
         };
-        let grounds = match (action, &self.facts) {
-            (Action::Approve | Action::SkipChecks, RolloutFacts::Steps(it)) => {
+        let facts = match (action, &self.facts) {
+            (Action::Approve | Action::SkipChecks, AnyFacts::Rollout(it)) => {
                 let canary = RolloutProgress::of(&it.rollout).canary.unwrap_or_default();
                 let state = name_of(canary.state.as_ref());
                 json!([generation, canary.canary_revision, canary.step, state, self.attempt()])
@@ -127,7 +130,7 @@ impl Sighting {
             (Action::RollBack, facts) => json!(facts.stable().map(|it| &it.hash)),
         };
         let uid = &rollout["metadata"]["uid"];
-        resources::canonical::fingerprint(&json!([action as u8, uid, template, grounds]))
+        resources::canonical::fingerprint(&json!([action as u8, uid, template, facts]))
     }
 
     /// Which attempt the checks watch, and whether it has failed. A retry or a waiver raises no
