@@ -2,15 +2,15 @@
 
 use verbs::VerbError;
 use verbs::error::{BadName, Denial, Missing, Outage};
-use verbs::facts::kind;
+use view::kind;
 
 /// The error with its advice, if there is any.
 pub(crate) fn with_advice(error: &VerbError) -> String {
     let advice = match error {
         VerbError::WebhookDown { source, abortable } => {
-            let abort = abortable.as_ref().map(|rollout| {
-                format!("\nTo roll back without the operator:\n  {}", rollout.command("abort"))
-            });
+            let abort = abortable
+                .as_ref()
+                .map(|command| format!("\nTo roll back without the operator:\n  {command}"));
             return format!(
                 "cannot change {}: the operator does not answer, so the change cannot be held. Start the \
                  operator; only `sluice abort` works without it. The API server says: {source}{}",

@@ -9,7 +9,7 @@ use resources::update_rules::ANNOTATIONS;
 use serde_json::{Value, json};
 use simcluster::behaviour::View;
 use simcluster::object::{self, CONTROLLER_REVISIONS, PODS, REPLICASETS};
-use verbs::facts::workload::replicas;
+use view::workload::replicas;
 
 use crate::harness::send;
 use crate::manifests::{Manifest, collection_of, path_of, text, workload_of};

@@ -2,10 +2,10 @@
 
 use cluster::Front;
 use serde_json::Value;
-use verbs::facts::{stored, workload};
+use verbs::facts::workload;
 use verbs::find::find;
 use verbs::name::{NamedKind, RolloutName};
-use verbs::{Session, VerbError};
+use verbs::{Session, VerbError, read};
 
 use crate::manifests::{Files, Manifest, Subject, workload_kind, workload_of};
 use crate::pods::StartUp;
@@ -89,7 +89,7 @@ impl Rehearsal {
         };
         let subject = Subject::of(front, &rollout)
             .map_err(|why| Error::NoWorkload(format!("rollout {name}: {why}")))?;
-        let found = stored::find(session, subject.kind, &subject.namespace, &subject.workload);
+        let found = read::workload(session, subject.kind, &subject.namespace, &subject.workload);
         let workload = found.await?.ok_or_else(|| {
             Error::NoWorkload(format!(
                 "{} has no {} yet; rehearse its manifests alone, with -f and without NAME",

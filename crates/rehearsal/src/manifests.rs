@@ -7,7 +7,7 @@ use cluster::{Front, Kind};
 use resources::rollout::names::GROUP;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use verbs::facts::kind;
+use view::kind;
 
 use crate::Error;
 

@@ -4,7 +4,7 @@ use engine::quantity::Percent;
 use jiff::Timestamp;
 use verbs::Session;
 use verbs::change::RolloutVerb;
-use verbs::wait::WaitState;
+use view::wait::WaitState;
 
 use crate::group::rollout_name;
 use crate::pods::signed;

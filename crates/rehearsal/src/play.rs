@@ -10,10 +10,10 @@ use simcluster::behaviour::{View, WriteRequest};
 use simcluster::object::{self, Key, NODES, Object, PODS};
 use verbs::Session;
 use verbs::change::RolloutVerb;
+use verbs::detail::AnyView;
 use verbs::diagnosis::NextStep;
 use verbs::name::RolloutName;
-use verbs::view::AnyView;
-use verbs::wait::WaitState;
+use view::wait::WaitState;
 
 use crate::change::{Change, differ};
 use crate::group::rollout_name;

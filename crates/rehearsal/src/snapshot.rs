@@ -171,7 +171,7 @@ impl Copy<'_> {
             tried.insert(text(&owner["uid"]).to_owned());
             let name = text(&owner["name"]);
             if let Some(kind) = workload_kind(&owner) {
-                let found = verbs::facts::stored::find(session, kind, namespace, name).await?;
+                let found = verbs::read::workload(session, kind, namespace, name).await?;
                 if let Some(workload) = found {
                     self.workload(kind, workload).await?;
                 }

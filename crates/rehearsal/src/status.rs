@@ -10,13 +10,12 @@ use resources::rollout::Rollout;
 use resources::statefulset_rollout::StatefulsetRollout;
 use serde_json::Value;
 use verbs::VerbError;
-use verbs::facts::decoded;
-use verbs::state::RolloutState;
-use verbs::view::percent::PercentSummary;
-use verbs::view::steps::StepsSummary;
-use verbs::view::{Blocked, name_of};
-use verbs::wait::steps::Unready;
-use verbs::wait::{self, Goal, WaitState};
+use verbs::read::decoded;
+use view::Summary;
+use view::blocked::{Blocked, name_of};
+use view::state::RolloutState;
+use view::wait::rollout::Unready;
+use view::wait::{self, Goal, WaitState};
 
 use crate::report::WaitKind;
 use crate::traffic::Traffic;
@@ -144,8 +143,9 @@ impl Status {
         let rollout: Rollout = decoded(raw, "rollout")?;
         let (all, status) =
             (StepsSummary::of(&rollout, workload, None), RolloutProgress::of(&rollout));
-        let check =
-            |goal| wait::steps::check_goals(&rollout, workload, &all, &[goal], Unready::Tolerated);
+        let check = |goal| {
+            wait::rollout::check_goals(&rollout, workload, &all, &[goal], Unready::Tolerated)
+        };
         let hold = match (&all.blocked, &all.state) {
             (Some(blocked), _) => Some(blocked.into()),
             // As a pipeline does, people approve a step only when it has its Pods.
@@ -160,9 +160,9 @@ impl Status {
             (_, RolloutState::Updating(_)) => Hold::turn(status.group.as_ref(), &all.name),
             _ => None,
         };
-        let size = usize::try_from(all.step - 1).ok().and_then(|index| {
-            Some(verbs::facts::rollout::plan(&rollout).ok()?.steps.get(index)?.replicas)
-        });
+        let size = usize::try_from(all.step - 1)
+            .ok()
+            .and_then(|index| Some(view::plan::plan(&rollout).ok()?.steps.get(index)?.replicas));
         let in_step = all.state.is_in_progress()
             && !matches!(all.state, RolloutState::Held | RolloutState::Beginning);
         let why = status.conditions.if_true(rollout::ConditionKind::RolledBack);

@@ -11,13 +11,15 @@ use resources::rollout::Rollout;
 use resources::update_rules::{GROUP, UPDATE_BY, UPDATE_LAST, UpdateRules};
 use serde::Deserialize;
 use serde_json::Value;
+use view::kind;
+use view::plan::plan;
+use view::state::RolloutState;
+use view::warning::Warning;
 
 use crate::Session;
-use crate::facts::rollout::{RolloutFacts, plan};
+use crate::facts::StatefulsetRolloutFacts;
+use crate::facts::rollout::RolloutFacts;
 use crate::facts::workload::WorkloadFacts;
-use crate::facts::{StatefulsetRolloutFacts, kind};
-use crate::state::RolloutState;
-use crate::warning::Warning;
 
 /// Follows the name of the annotation that [`leaking_rule`] returns.
 pub const LEAKS: &str = "excludes leak prevention: during a release, a Pod that is drained or lost \

@@ -6,9 +6,9 @@
 use cluster::Kind;
 use cluster::wire::SendError;
 use thiserror::Error;
+use view::kind;
 
 use crate::commands::Commands;
-use crate::facts::kind;
 use crate::find::FoundRollout;
 
 /// A failed verb. The variants are what callers tell apart: to retry, or to choose an exit code.
@@ -25,8 +25,8 @@ pub enum VerbError {
     )]
     WebhookDown {
         source: Box<Rejection>,
-        /// The rollout whose release can still be aborted.
-        abortable: Option<Box<FoundRollout>>,
+        /// The command that can still abort the release.
+        abortable: Option<String>,
     },
     /// Another writer changed the object first.
     #[error("cannot {} {}: somebody else has changed it just now; try again ({})", .0.verb, .0.object, .0.message)]

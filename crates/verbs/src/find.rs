@@ -5,11 +5,12 @@ use futures::join;
 use resources::progress::{RolloutProgress, StatefulsetRolloutProgress, Stranded};
 use resources::rollout::{Rollout, WorkloadRef};
 use serde_json::Value;
+use view::kind;
 
 use crate::commands::Commands;
 use crate::error::{BadName, Missing};
-use crate::facts::{decoded, kind, require_namespace, stored};
 use crate::name::{NamedKind, RolloutName};
+use crate::read::{self, decoded, require_namespace};
 use crate::{RefusalReason, Session, VerbError, resource};
 
 /// A rollout as it was read from the cluster.
@@ -205,11 +206,11 @@ async fn by_workload(
     if let Some(found) = rollouts.pop() {
         return Ok(found);
     }
-    if stored::find(session, kind, namespace, name).await?.is_some() {
+    if read::workload(session, kind, namespace, name).await?.is_some() {
         return Err(Missing::RolloutOfWorkload { workload }.into());
     }
     let namesake = match kind::namesake(kind) {
-        Some(other) => stored::find(session, other, namespace, name).await?.map(|_| other),
+        Some(other) => read::workload(session, other, namespace, name).await?.map(|_| other),
         None => None,
     };
     let (namespace, name) = (namespace.to_owned(), name.to_owned());
@@ -223,7 +224,7 @@ pub async fn workload(
     reference: &WorkloadRef,
 ) -> Result<Option<Value>, VerbError> {
     match kind::of(reference) {
-        Some(kind) => stored::find(session, kind, namespace, &reference.name).await,
+        Some(kind) => read::workload(session, kind, namespace, &reference.name).await,
         None => Ok(None),
     }
 }

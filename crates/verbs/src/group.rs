@@ -33,10 +33,3 @@ pub async fn members(session: &Session, group: &str) -> Result<Vec<(Front, Value
     }
     Ok(members)
 }
-
-/// The group whose turn a Rollout keeps after its automatic rollback.
-pub(crate) fn kept_after_rollback(status: &RolloutProgress) -> Option<&str> {
-    let stalled = status.conditions.if_true(ConditionKind::Stalled)?;
-    let group = status.group.as_ref()?;
-    (stalled.known_reason() == Some(Reason::RolledBack)).then_some(&group.name)
-}

@@ -5,14 +5,17 @@ use jiff::Timestamp;
 use resources::rollout::RolloutHistory;
 use resources::rollout::names::ROLLOUT_NAME;
 use serde::Serialize;
+use view::rejected;
 
+use crate::facts::StatefulsetRolloutFacts;
 use crate::facts::revision::Revision;
 use crate::facts::rollout::RolloutFacts;
 use crate::facts::workload::WorkloadFacts;
-use crate::facts::{StatefulsetRolloutFacts, decoded};
+use crate::facts::workload::rejected_revision;
 use crate::find::FoundRollout;
+use crate::read::decoded;
 use crate::session::escaped;
-use crate::{RefusalReason, Session, VerbError, rejected};
+use crate::{RefusalReason, Session, VerbError};
 
 /// The revisions and recorded releases of a rollout.
 #[derive(Debug, Serialize)]
@@ -92,7 +95,7 @@ pub fn revisions(
     workload: &WorkloadFacts,
     stable: Option<&Revision>,
 ) -> Vec<RevisionEntry> {
-    let rejected = rejected::of(&found.raw).and_then(|it| rejected::revision(&it, workload));
+    let rejected = rejected::of(&found.raw).and_then(|it| rejected_revision(&it, workload));
     let rows = workload.revisions.iter().map(|revision| RevisionEntry {
         revision: revision.number,
         pods: workload.pods.iter().filter(|pod| pod.revision == revision.hash).count(),

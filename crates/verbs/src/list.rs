@@ -10,16 +10,13 @@ use resources::rollout::{BatchRelease, Rollout, WorkloadRef};
 use resources::statefulset_rollout::{StatefulsetRollout, pod_version};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
+use view::warning::Warning;
+use view::{Activity, Summary, kind};
 
-use crate::activity::RolloutActivity;
-use crate::facts::{decoded, kind, stored};
 use crate::find::{all, owning_rollout};
+use crate::operator::OperatorLeases;
+use crate::read::{self, decoded};
 use crate::session::escaped;
-use crate::view::RolloutSummary;
-use crate::view::batch::BatchSummary;
-use crate::view::percent::PercentSummary;
-use crate::view::steps::StepsSummary;
-use crate::warning::{OperatorLeases, Warning};
 use crate::{Session, VerbError, resource};
 
 /// A rollout with what it is doing.
@@ -27,7 +24,7 @@ use crate::{Session, VerbError, resource};
 pub struct ListedRollout {
     #[serde(flatten)]
     pub summary: RolloutSummary,
-    pub activity: RolloutActivity,
+    pub activity: Activity,
     /// Since when it has been stuck, or waiting for an approval.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub since: Option<Timestamp>,
@@ -38,7 +35,7 @@ impl ListedRollout {
     pub fn of_percent(rollout: &StatefulsetRollout, silence: Option<Warning>) -> Self {
         let mut summary = PercentSummary::of(rollout);
         summary.warnings.extend(silence);
-        let (activity, since) = RolloutActivity::of_percent(&summary, rollout);
+        let (activity, since) = Activity::of_percent(&summary, rollout);
         Self { summary: RolloutSummary::StatefulsetRollout(summary), activity, since }
     }
 
@@ -51,26 +48,9 @@ impl ListedRollout {
     ) -> Self {
         let mut summary = StepsSummary::of(rollout, workload, release);
         summary.warnings.extend(silence);
-        let (activity, since) = RolloutActivity::of_steps(&summary, rollout);
+        let (activity, since) = Activity::of_steps(&summary, rollout);
         Self { summary: RolloutSummary::Rollout(summary), activity, since }
     }
-}
-
-/// The parts of a workload that its Rollout's activity, version and counts depend on, for a cache.
-pub fn essentials(workload: &Value) -> Value {
-    let only = |object: &Value, keep: &dyn Fn(&str, &Value) -> bool| -> Map<String, Value> {
-        let fields = object.as_object().into_iter().flatten().filter(|(key, it)| keep(key, it));
-        fields.map(|(key, value)| (key.clone(), value.clone())).collect()
-    };
-    let (metadata, spec) = (&workload["metadata"], &workload["spec"]);
-    let marks = [IN_PROGRESSING, CONTROL_INFO, ABORTED];
-    let marks = only(&metadata["annotations"], &|key, _| marks.contains(&key));
-    let labels = json!({"app.kubernetes.io/version": pod_version(&spec["template"]).version});
-    json!({
-        "metadata": {"generation": metadata["generation"], "annotations": marks},
-        "spec": {"replicas": spec["replicas"], "template": {"metadata": {"labels": labels}}},
-        "status": only(&workload["status"], &|_, value| value.is_number()),
-    })
 }
 
 /// The rollouts of a namespace, or of all, by namespace and name. BatchReleases of Rollouts are left out.
@@ -134,7 +114,7 @@ pub async fn list_matching(
         let reference = release.spec.workload_ref.clone().unwrap_or_default();
         let mut summary = BatchSummary::of(&release, workloads.get(&key(raw, &reference)));
         summary.warnings.extend(silence(raw));
-        let (activity, since) = RolloutActivity::of_batch(&summary, &release);
+        let (activity, since) = Activity::of_batch(&summary, &release);
         let summary = RolloutSummary::BatchRelease(summary);
         add(Front::BatchRelease, raw, ListedRollout { summary, activity, since });
     }
@@ -180,7 +160,7 @@ async fn workloads(
         if !rollouts.iter().any(manages_kind) {
             continue;
         }
-        let items = match stored::list(session, kind, namespace).await {
+        let items = match read::workloads(session, kind, namespace).await {
             Err(VerbError::Forbidden(_)) => Vec::new(),
             other => other?,
         };

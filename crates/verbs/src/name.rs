@@ -3,8 +3,7 @@
 use std::fmt;
 
 use cluster::Kind;
-
-use crate::facts::kind;
+use view::kind;
 
 /// A user's name for a rollout: `NAME` or `TYPE/NAME`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -132,6 +131,8 @@ pub fn namespace(text: &str) -> Result<String, String> {
 #[cfg(test)]
 mod tests {
 
+    use resources::rollout::WorkloadRef;
+
     use super::*;
 
     #[test]
@@ -182,5 +183,25 @@ mod tests {
         check("a-", false);
         check("Shop", false);
         check(&"a".repeat(64), false);
+    }
+
+    #[test]
+    fn what_is_shown_of_a_workload_is_an_argument_that_means_it() {
+        fn check(api_version: &str, kind: &str, expect: &str) {
+            let reference = WorkloadRef {
+                api_version: api_version.to_owned(),
+                kind: kind.to_owned(),
+                name: "web".to_owned(),
+            };
+            let shown = kind::argument(&reference);
+            assert_eq!(shown, expect);
+            let named = object(&shown).map(|named| named.to_string());
+            assert_eq!(named.ok(), kind::of(&reference).map(|_| shown));
+        }
+        check("apps/v1", "StatefulSet", "statefulset/web");
+        check("apps.kruise.io/v1beta1", "StatefulSet", "statefulset.apps.kruise.io/web");
+        check("apps.kruise.io/v1alpha1", "DaemonSet", "daemonset.apps.kruise.io/web");
+        check("apps.kruise.io/v1alpha1", "CloneSet", "cloneset/web");
+        check("example.com/v1", "Boat", "boat/web");
     }
 }

@@ -8,18 +8,15 @@ use engine::health_check;
 use engine::world::Pod;
 use resources::progress::RolloutProgress;
 use resources::rollout::{BatchRelease, Rollout, WorkloadRef};
+use view::state::RolloutState;
+use view::wait::rollout::Unready;
+use view::wait::{self, Goal, WaitState};
+use view::{Summary, kind};
 
 use crate::facts::workload::WorkloadFacts;
-use crate::facts::{decoded, kind};
 use crate::find::{FoundRollout, workload};
-use crate::state::RolloutState;
-use crate::view::RolloutSummary;
-use crate::view::batch::BatchSummary;
-use crate::view::percent::PercentSummary;
-use crate::view::steps::StepsSummary;
-use crate::wait::steps::Unready;
-use crate::wait::{self, Goal, WaitState};
-use crate::{Session, VerbError, warning};
+use crate::read::decoded;
+use crate::{Session, VerbError, operator};
 
 /// A rollout's summary, and whether it has reached a goal.
 pub struct Observation {
@@ -70,7 +67,13 @@ impl Observation {
                 let release = crate::facts::rollout::release(session, &rollout).await;
                 let summary = StepsSummary::of(&rollout, workload.as_ref(), release.as_ref());
                 let check = |unready| {
-                    wait::steps::check_goals(&rollout, workload.as_ref(), &summary, goals, unready)
+                    wait::rollout::check_goals(
+                        &rollout,
+                        workload.as_ref(),
+                        &summary,
+                        goals,
+                        unready,
+                    )
                 };
                 let mut verdict =
                     check_steps(session, found, reference, Some(&rollout), check).await?;
@@ -91,7 +94,7 @@ impl Observation {
                 let reference = seen.spec.workload_ref.clone().unwrap_or_default();
                 let workload = workload(session, &found.namespace, &reference).await?;
                 let summary = BatchSummary::of(&seen, workload.as_ref());
-                let check = |unready| wait::steps::check_release_goals(&summary, goals, unready);
+                let check = |unready| wait::rollout::check_release_goals(&summary, goals, unready);
                 let verdict = check_steps(session, found, &reference, None, check).await?;
                 Ok(Self {
                     uid,

@@ -19,9 +19,9 @@ use engine::rejection::Rejection;
 use jiff::Timestamp;
 use resources::rollout::names::PAUSED;
 use serde_json::{Value, json};
+use view::kind;
 
 use crate::error::Failed;
-use crate::facts::kind;
 use crate::facts::revision::Revision;
 use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;

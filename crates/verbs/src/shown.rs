@@ -4,15 +4,16 @@ use cluster::rollback::{ROLLOUT_TEMPLATE, WORKLOAD_TEMPLATE};
 use resources::checks::{CHECK_ANNOTATION, CheckSpec, RolloutCheck};
 use resources::progress::RolloutProgress;
 use serde_json::{Value, json};
+use view::blocked::name_of;
+use view::warning::Warning;
+use view::{ListedRollout, RolloutAction};
 
-use crate::change::offer::Action;
+use crate::detail::AnyView;
 use crate::facts::any::AnyFacts;
-use crate::facts::decoded;
 use crate::find::{FoundRollout, find, workload};
-use crate::list::ListedRollout;
 use crate::name::{self, RolloutName};
-use crate::view::{AnyView, name_of};
-use crate::warning::{Warning, operator_silence};
+use crate::operator::operator_silence;
+use crate::read::decoded;
 use crate::{Session, VerbError, diagnosis, resource};
 
 /// A Rollout or StatefulsetRollout, with as much around it as the session may read.
@@ -109,7 +110,7 @@ impl ShownRollout {
 
     /// A hash of all that the decision to take this action rests on. Counts, messages and times are
     /// no part of it, and a step that passes stops nobody from pausing or rolling back.
-    pub(crate) fn token(&self, action: Action) -> String {
+    pub(crate) fn token(&self, action: RolloutAction) -> String {
         let rollout = &self.found.raw;
         let (generation, spec) = (&rollout["metadata"]["generation"], &rollout["spec"]);
         let template = match &self.facts {
@@ -117,17 +118,19 @@ impl ShownRollout {
             AnyFacts::Rollout(_) => self.workload().and_then(|it| it.pointer(WORKLOAD_TEMPLATE)),
         };
         let facts = match (action, &self.facts) {
-            (Action::Approve | Action::SkipChecks, AnyFacts::Rollout(it)) => {
+            (RolloutAction::Approve | RolloutAction::SkipChecks, AnyFacts::Rollout(it)) => {
                 let canary = RolloutProgress::of(&it.rollout).canary.unwrap_or_default();
                 let state = name_of(canary.state.as_ref());
                 json!([generation, canary.canary_revision, canary.step, state, self.attempt()])
             }
-            (Action::Approve | Action::SkipChecks | Action::Retry, _) => {
+            (RolloutAction::Approve | RolloutAction::SkipChecks | RolloutAction::Retry, _) => {
                 json!([generation, self.attempt(), rollout["status"]["rejected"]])
             }
-            (Action::Resume, _) => json!(generation),
-            (Action::Pause, _) => json!([spec["pauseRequested"], spec["strategy"]["paused"]]),
-            (Action::RollBack, facts) => json!(facts.stable().map(|it| &it.hash)),
+            (RolloutAction::Resume, _) => json!(generation),
+            (RolloutAction::Pause, _) => {
+                json!([spec["pauseRequested"], spec["strategy"]["paused"]])
+            }
+            (RolloutAction::Rollback, facts) => json!(facts.stable().map(|it| &it.hash)),
         };
         let uid = &rollout["metadata"]["uid"];
         resources::canonical::fingerprint(&json!([action as u8, uid, template, facts]))

@@ -18,7 +18,7 @@ pub(crate) struct AdoptArgs {
     name: RolloutName,
 
     /// The percentage of Pods that the next change may reach
-    #[arg(long, value_name = "NUMBER", default_value = "100", value_parser = verbs::wait::percent)]
+    #[arg(long, value_name = "NUMBER", default_value = "100", value_parser = view::wait::percent)]
     percent: Percent,
 
     /// Print the manifest without creating it

@@ -18,7 +18,7 @@ pub(crate) struct ApproveArgs {
     step: Option<u32>,
 
     /// Let a StatefulsetRollout update this percentage of its Pods
-    #[arg(long, value_name = "NUMBER", value_parser = verbs::wait::percent, conflicts_with = "step")]
+    #[arg(long, value_name = "NUMBER", value_parser = view::wait::percent, conflicts_with = "step")]
     percent: Option<Percent>,
 
     /// Succeed if there is nothing to release, as in a pipeline that runs again

@@ -13,7 +13,7 @@ use serde_json::json;
 use server::http::Dashboard;
 use server::{Rollouts, WatchedCluster};
 use tokio::net::TcpListener;
-use verbs::facts::require_namespace;
+use verbs::read::require_namespace;
 use verbs::{Session, VerbError, resource};
 
 use crate::connection::ConnectionArgs;

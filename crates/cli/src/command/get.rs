@@ -4,18 +4,17 @@ use std::time::Duration;
 
 use cluster::Clock;
 use jiff::Timestamp;
+use verbs::detail::AnyView;
 use verbs::find::{FoundRollout, find};
 use verbs::name::RolloutName;
-use verbs::view::AnyView;
 use verbs::{Session, VerbError};
 
 use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit};
 use crate::out::{Format, Out};
 use crate::screen::Screen;
-use crate::show;
 use crate::show::paint::Paint;
-use crate::show::tree;
+use crate::show::{self, tree};
 
 /// Show a rollout with its workload, steps, revisions and Pods
 #[derive(clap::Args, Debug)]

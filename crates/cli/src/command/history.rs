@@ -7,7 +7,7 @@ use verbs::Session;
 use verbs::find::find;
 use verbs::history::{History, ReleaseEntry, RevisionEntry, history};
 use verbs::name::RolloutName;
-use verbs::view::age::age;
+use view::age::age;
 
 use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit};

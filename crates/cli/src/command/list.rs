@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use cluster::Clock;
-use verbs::activity::RolloutActivity;
-use verbs::facts::require_namespace;
-use verbs::list::{ListedRollout, list_matching};
+use verbs::list::list_matching;
+use verbs::read::require_namespace;
 use verbs::{Session, VerbError};
+use view::{Activity, ListedRollout};
 
 use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit};
@@ -64,9 +64,9 @@ impl ListArgs {
     fn selects(&self, rollout: &ListedRollout) -> bool {
         match rollout.activity {
             _ if !self.stuck && !self.waiting => true,
-            RolloutActivity::Stuck | RolloutActivity::Unready => self.stuck,
-            RolloutActivity::Approval | RolloutActivity::Paused => self.waiting,
-            RolloutActivity::Moving | RolloutActivity::Idle => false,
+            Activity::Stuck | Activity::Unready => self.stuck,
+            Activity::Approval | Activity::Paused => self.waiting,
+            Activity::Moving | Activity::Idle => false,
         }
     }
 }

@@ -8,14 +8,15 @@ use jiff::Timestamp;
 use serde::Serialize;
 use server::http::printable;
 use tokio::time::Instant;
+use verbs::detail::AnyView;
 use verbs::diagnosis::Diagnosis;
 use verbs::find::{FoundRollout, find};
 use verbs::name::RolloutName;
 use verbs::observe::{Direction, Observation};
-use verbs::view::{AnyView, RolloutSummary};
-use verbs::wait::{Goal, WaitState};
-use verbs::warning::Warning;
 use verbs::{Session, VerbError};
+use view::Summary;
+use view::wait::{Goal, WaitState};
+use view::warning::Warning;
 
 use crate::advice::with_advice;
 use crate::connection::ConnectionArgs;

@@ -1,18 +1,22 @@
-//! Prints a demo's progress: redrawn in place on a terminal, otherwise a line for each change.
+//! Prints a demo's progress: redrawn in place on a terminal, otherwise a line for each result.
 
 use std::io;
+use std::time::Duration;
 
 use cluster::Clock;
 use jiff::Timestamp;
 use tokio::time::Instant;
-use verbs::view::age::span;
-use verbs::wait::WaitState;
+use view::age::span;
+use view::wait::WaitState;
 
 use super::{POLL_INTERVAL, TIMEOUT};
 use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::{Out, size};
 use crate::screen::Screen;
 use crate::show::paint::{Paint, Tone};
+
+/// Without a terminal, a state on the way is printed only after this long without a line.
+const LONGEST_SILENCE: Duration = Duration::from_secs(6);
 
 /// A view that a demo can print.
 pub(super) trait DemoView {
@@ -33,7 +37,6 @@ pub(super) struct DemoPrinter {
 }
 
 impl DemoPrinter {
-    /// The curtain.
     pub(super) fn new(began: Timestamp) -> Self {
         Self { began, title: String::new(), screen: Screen::default(), last: String::new() }
     }
@@ -55,9 +58,9 @@ impl DemoPrinter {
         poll: impl AsyncFn() -> Result<(WaitState, S), Failure>,
     ) -> CommandResult {
         let began = Instant::now();
+        let mut shown = began;
         loop {
             let (verdict, view) = poll().await?;
-            self.show(out, &view, clock.now())?;
             let exit = match verdict {
                 WaitState::Reached(_) => Some(Exit::Done),
                 WaitState::Failed(_) => Some(Exit::Failed),
@@ -66,6 +69,10 @@ impl DemoPrinter {
                     (began.elapsed() >= TIMEOUT).then_some(Exit::TimedOut)
                 }
             };
+            if out.is_terminal() || exit.is_some() || shown.elapsed() >= LONGEST_SILENCE {
+                self.show(out, &view, clock.now())?;
+                shown = Instant::now();
+            }
             if let Some(exit) = exit {
                 self.settle(out, &view, exit)?;
                 return Ok(exit);

@@ -1,6 +1,8 @@
-//! Text shared by both demos.
+//! Text shared by the demos.
 
-use verbs::view::workload::RevisionView;
+use std::collections::BTreeMap;
+
+use verbs::detail::workload::RevisionView;
 
 use crate::show::fold::fold;
 
@@ -16,11 +18,18 @@ pub(super) fn ready(revision: &RevisionView) -> usize {
     revision.pods.iter().filter(|pod| pod.ready).count()
 }
 
-/// `ready 3 × v1, 1 × v2`.
-pub(super) fn ready_by_version(revisions: &[RevisionView]) -> String {
-    let words = revisions.iter().rev().map(|one| format!("{} × {}", ready(one), one.version));
-    match words.collect::<Vec<_>>().as_slice() {
-        [] => "no Pods yet".to_owned(),
-        some => format!("ready {}", some.join(", ")),
-    }
+/// `v1: 3 ready; v2: 1 ready, 1 CrashLoopBackOff`. These are a line's only counts, so they cannot disagree.
+pub(super) fn pods_by_version(revisions: &[RevisionView]) -> String {
+    let words = |revision: &RevisionView| {
+        let mut counts = BTreeMap::<String, usize>::new();
+        for pod in &revision.pods {
+            let state = if pod.ready { "ready".to_owned() } else { pod.state.to_string() };
+            *counts.entry(state).or_default() += 1;
+        }
+        let counts = counts.iter().rev().map(|(state, count)| format!("{count} {state}"));
+        format!("{}: {}", revision.version, Vec::from_iter(counts).join(", "))
+    };
+    let mut versions = Vec::from_iter(revisions.iter().filter(|it| !it.pods.is_empty()).map(words));
+    versions.sort();
+    if versions.is_empty() { "no Pods yet".to_owned() } else { versions.join("; ") }
 }

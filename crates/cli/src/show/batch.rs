@@ -2,9 +2,10 @@
 
 use cluster::Front;
 use jiff::Timestamp;
+use verbs::detail::generations;
 use verbs::resource;
-use verbs::view::batch::BatchSummary;
-use verbs::view::{generations, name_of};
+use view::Summary;
+use view::blocked::name_of;
 
 use super::diagnosis;
 use super::mark::{health, of_batch};

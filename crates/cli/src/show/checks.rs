@@ -2,7 +2,7 @@
 
 use engine::analysis::{Forecast, Number, Reason, Spec, Verdict};
 use resources::checks::CheckReport;
-use verbs::view::age::span;
+use view::age::span;
 
 use super::paint::{Paint, Tone};
 use super::table::{Cell, columns, toned};

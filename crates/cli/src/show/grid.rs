@@ -1,7 +1,7 @@
 //! Pods as a grid, one character each, so that a thousand fit on a screen.
 
-use verbs::view::percent::StatefulsetRolloutView;
-use verbs::view::workload::{PodView, ordinal};
+use verbs::detail::statefulset_rollout::StatefulsetRolloutView;
+use verbs::detail::workload::{PodView, ordinal};
 
 use super::paint::{Paint, Tone};
 

@@ -3,12 +3,10 @@
 use std::collections::BTreeMap;
 
 use jiff::Timestamp;
-use verbs::activity::RolloutActivity;
-use verbs::list::ListedRollout;
-use verbs::state::RolloutState;
-use verbs::view::RolloutSummary;
-use verbs::view::age::age;
-use verbs::warning::Warning;
+use view::age::age;
+use view::state::RolloutState;
+use view::warning::Warning;
+use view::{Activity, ListedRollout, Summary};
 
 use super::fold::fold;
 use super::paint::{Paint, Tone};

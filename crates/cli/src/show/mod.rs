@@ -26,7 +26,7 @@ pub(crate) mod tree;
 
 use jiff::Timestamp;
 use server::http::printable;
-use verbs::warning::Warning;
+use view::warning::Warning;
 
 /// Printable lines, each with its line break.
 pub(crate) fn lines(lines: impl IntoIterator<Item = impl AsRef<str>>) -> String {

@@ -10,7 +10,7 @@ use release::model::{
 };
 use serde_json::Value;
 use server::http::{printable, summary};
-use verbs::view::age::{age, span};
+use view::age::{age, span};
 
 use super::paint::{Paint, Tone};
 use super::table::{Cell, columns, toned};

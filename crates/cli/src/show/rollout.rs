@@ -2,9 +2,10 @@
 
 use cluster::Front;
 use jiff::Timestamp;
+use verbs::detail::rollout::RolloutView;
 use verbs::resource;
-use verbs::state::RolloutState;
-use verbs::view::steps::{RolloutView, StepsSummary};
+use view::Summary;
+use view::state::RolloutState;
 
 use super::mark::{health, of_steps};
 use super::paint::{Paint, Tone};

@@ -1,8 +1,9 @@
 //! The columns that rollouts of all resources have in common.
 
 use jiff::Timestamp;
-use verbs::view::percent::{PercentSummary, counts};
-use verbs::view::{RolloutSummary, generations};
+use verbs::detail::generations;
+use verbs::detail::statefulset_rollout::counts;
+use view::Summary;
 
 use super::paint::Tone;
 use super::tree::phase_mark;

@@ -3,8 +3,8 @@
 use cluster::Front;
 use jiff::Timestamp;
 use resources::checks::CheckReport;
-use verbs::view::age::age;
-use verbs::view::check::CheckView;
+use view::age::age;
+use view::check::CheckView;
 
 use super::checks;
 use super::paint::Paint;

@@ -1,6 +1,6 @@
 //! Renders the steps of a release as a table.
 
-use verbs::view::plan::StepView;
+use view::plan::StepView;
 
 use super::paint::{Paint, Tone};
 use super::table::{Cell, columns, toned};
@@ -47,8 +47,8 @@ mod tests {
 
     use cluster::Kind;
     use resources::rollout::StepPlan;
-    use verbs::state::RolloutState;
-    use verbs::view::plan::{steps, targets};
+    use view::plan::{steps, targets};
+    use view::state::RolloutState;
 
     fn plan(sizes: &serde_json::Value) -> StepPlan {
         let steps: Vec<_> = sizes

@@ -4,8 +4,9 @@ use std::fmt;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use view::named_enum;
 
-use super::{AuditEntry, AuditOutcome, Moment, named_enum};
+use super::{AuditEntry, AuditOutcome, Moment};
 use crate::access_limit::with_value;
 
 named_enum! {

@@ -5,8 +5,9 @@ use engine::analysis::{Number, Reason, Verdict};
 use engine::checks::{CheckRecord, CheckStatus, PastLook};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use view::named_enum;
 
-use super::{Moment, named_enum};
+use super::Moment;
 
 /// What a release does without being asked, from its stage's `orchestration`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]

@@ -2,8 +2,9 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use view::named_enum;
 
-use super::{Moment, RolloutKey, StateReason, Through, named_enum};
+use super::{Moment, RolloutKey, StateReason, Through};
 
 /// Something that happened to a version, release, target, cluster or freeze.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]

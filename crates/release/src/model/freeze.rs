@@ -4,8 +4,9 @@ use std::fmt;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use view::named_enum;
 
-use super::{Moment, named_enum};
+use super::Moment;
 use crate::access_limit::with_value;
 
 /// A request to freeze a stage, or some services in it.

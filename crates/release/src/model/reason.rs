@@ -3,8 +3,9 @@
 use engine::reason::Reason;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use view::named_enum;
 
-use super::{Moment, named_enum};
+use super::Moment;
 
 named_enum! {
     /// The state of a release or target. Ordered from most to least urgent.

@@ -2,10 +2,11 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use view::named_enum;
 
 use super::{
     CheckView, Moment, PlannedChange, PresentState, ReleaseOutcome, ReleasePolicy, ReleaseState,
-    Repeat, StateReason, VerbOffers, named_enum,
+    Repeat, StateReason, VerbOffers,
 };
 
 named_enum! {

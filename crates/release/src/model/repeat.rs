@@ -2,8 +2,9 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use view::named_enum;
 
-use super::{Moment, named_enum};
+use super::Moment;
 
 named_enum! {
     /// Why a launch makes no release.

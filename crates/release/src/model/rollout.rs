@@ -4,8 +4,10 @@ use std::fmt;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use view::Activity;
+use view::named_enum;
 
-use super::{Moment, named_enum};
+use super::Moment;
 
 named_enum! {
     /// The resource of a rollout, as kubectl writes it.
@@ -27,18 +29,6 @@ pub struct RolloutKey {
 impl fmt::Display for RolloutKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}/{} in {}", self.kind, self.namespace, self.name, self.cluster)
-    }
-}
-
-named_enum! {
-    /// What a rollout is doing, most urgent first. `sluice list` has the same words.
-    Activity {
-        Stuck = "stuck",
-        Unready = "unready",
-        Approval = "approval",
-        Paused = "paused",
-        Moving = "moving",
-        Idle = "idle",
     }
 }
 

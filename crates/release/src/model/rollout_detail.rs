@@ -2,8 +2,9 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use view::RolloutAction;
 
-use super::{CheckDefinition, CheckView, ErrorCode, Link, Moment, PodGrid, RolloutRow, named_enum};
+use super::{CheckDefinition, CheckView, ErrorCode, Link, Moment, PodGrid, RolloutRow};
 
 /// A rollout with its steps, Pods, history and ways out.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -100,18 +101,6 @@ pub struct RolloutRevision {
     pub stable: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub created: Option<Moment>,
-}
-
-named_enum! {
-    /// Something a person does with a rollout.
-    RolloutAction {
-        Approve = "approve",
-        Pause = "pause",
-        Resume = "resume",
-        Retry = "retry",
-        Rollback = "rollback",
-        SkipChecks = "skipChecks",
-    }
 }
 
 /// A verb that applies to a rollout now.

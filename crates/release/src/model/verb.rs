@@ -2,8 +2,9 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use view::named_enum;
 
-use super::{ErrorCode, ReleaseView, StateReason, named_enum};
+use super::{ErrorCode, ReleaseView, StateReason};
 
 named_enum! {
     /// Something a person does with a release.

@@ -5,7 +5,7 @@ use release::decide::namespace::{Answers, Questions};
 use release::live::{LiveMetadata, ObjectKind};
 use tokio::time::timeout;
 use verbs::VerbError;
-use verbs::facts::require_namespace;
+use verbs::read::require_namespace;
 
 use super::{Fleet, PATIENCE, collection};
 

@@ -8,9 +8,10 @@ use futures::{StreamExt, stream};
 use http::request::Parts;
 use http::{HeaderMap, header};
 use release::model::{
-    AuditEntry, AuditPage, AuditQuery, Listing, ReleaseVerb, RolloutAction, RolloutKey, Through,
+    AuditEntry, AuditPage, AuditQuery, Listing, ReleaseVerb, RolloutKey, Through,
 };
 use release::{Caller, ErrorCode};
+use view::RolloutAction;
 
 use super::extract::{prefers, through};
 use super::query::ReadOptions;

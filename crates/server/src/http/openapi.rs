@@ -6,11 +6,12 @@ use axum::handler::Handler;
 use axum::routing::{self, MethodRouter};
 use axum::{Extension, Router};
 use http::StatusCode;
-use release::model::{ReleaseVerb, RolloutAction, RolloutKind};
+use release::model::{ReleaseVerb, RolloutKind};
 use schemars::generate::SchemaSettings;
 use schemars::transform::RecursiveTransform;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Value, json};
+use view::RolloutAction;
 
 use super::errors::PROBLEM_JSON;
 use super::query::{Accepted, parameter};

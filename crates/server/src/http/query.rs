@@ -2,10 +2,11 @@
 
 use axum::extract::FromRequestParts;
 use http::request::Parts;
-use release::model::{Activity, AuditOutcome, Moment, ReleaseState, Show};
+use release::model::{AuditOutcome, Moment, ReleaseState, Show};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
+use view::Activity;
 
 use super::Server;
 use super::extract::typed;

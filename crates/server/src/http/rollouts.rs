@@ -4,9 +4,10 @@ use axum::Json;
 use axum::extract::State;
 use release::Caller;
 use release::model::{
-    PodQuery, PodReport, RolloutAction, RolloutDetail, RolloutKey, RolloutKind, RolloutList,
-    RolloutOutcome, RolloutQuery, RolloutRequest,
+    PodQuery, PodReport, RolloutDetail, RolloutKey, RolloutKind, RolloutList, RolloutOutcome,
+    RolloutQuery, RolloutRequest,
 };
+use view::RolloutAction;
 
 use super::extract::{Posted, Segments};
 use super::{Filters, Server};

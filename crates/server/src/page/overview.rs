@@ -4,10 +4,11 @@ use askama::Template;
 use axum::response::Response;
 use release::live::kubectl;
 use release::model::{
-    Activity, ClusterView, ListQuery, Listing, Overview, OverviewCell, OverviewRow, ReleaseState,
+    ClusterView, ListQuery, Listing, Overview, OverviewCell, OverviewRow, ReleaseState,
     ReleaseView, RolloutList, RolloutQuery, RolloutRow, Show, StageView, TroubledService,
     WorkloadView,
 };
+use view::Activity;
 
 use super::fields::{FormFields, PageUrl, Tab};
 use super::frame::{Frame, render};

@@ -2,12 +2,11 @@
 
 use engine::quantity::Percent;
 use release::limits::TEXT_CHARACTERS;
-use release::model::{
-    OwningRelease, RolloutAction, RolloutKey, RolloutKind, RolloutOutcome, RolloutRequest,
-};
+use release::model::{OwningRelease, RolloutKey, RolloutKind, RolloutOutcome, RolloutRequest};
 use release::{Caller, ErrorCode, Refusal};
 use verbs::VerbError;
-use verbs::change::offer::{Action, Effect, Press, take};
+use verbs::change::offer::{Effect, Press, take};
+use view::RolloutAction;
 
 use super::{Located, Rollouts, name, refusal, sentence};
 use crate::random::random_hex;
@@ -77,14 +76,7 @@ fn press(
         (false, Some(_)) => Err("Only the approval of a StatefulsetRollout takes a percentage."),
     };
     Ok(Press {
-        action: match action {
-            RolloutAction::Approve => Action::Approve,
-            RolloutAction::Pause => Action::Pause,
-            RolloutAction::Resume => Action::Resume,
-            RolloutAction::Retry => Action::Retry,
-            RolloutAction::Rollback => Action::RollBack,
-            RolloutAction::SkipChecks => Action::SkipChecks,
-        },
+        action,
         seen: &request.seen,
         note,
         percent: percent.map_err(|detail| Refusal::invalid("/percent", detail))?,

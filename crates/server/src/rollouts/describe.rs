@@ -2,20 +2,19 @@
 
 use release::ErrorCode;
 use release::model::{
-    Activity, CheckDefinition, CheckView, Moment, OfferRefusal, PodGrid, RolloutAction,
-    RolloutDetail, RolloutOffer, RolloutRemedy, RolloutRevision, RolloutRow, RolloutStep,
+    CheckDefinition, CheckView, Moment, OfferRefusal, PodGrid, RolloutDetail, RolloutOffer,
+    RolloutRemedy, RolloutRevision, RolloutRow, RolloutStep,
 };
-use verbs::activity::RolloutActivity;
-use verbs::change::offer::{Action, Offer, offers};
+use verbs::change::offer::{Offer, offers};
+use verbs::detail::AnyView;
 use verbs::diagnosis::Diagnosis;
 use verbs::history::{self, RevisionEntry};
 use verbs::name::RolloutName;
 use verbs::permission::Permission;
 use verbs::shown::ShownRollout;
-use verbs::view::AnyView;
-use verbs::view::percent::PercentSummary;
-use verbs::view::plan::StepView;
 use verbs::{Session, VerbError};
+use view::plan::StepView;
+use view::{Activity, RolloutAction, Summary};
 
 use super::grid::grid;
 use super::{refusal, sentence};
@@ -71,8 +70,7 @@ pub(super) async fn describe(
     let history =
         workload.map(|it| history::revisions(&seen.found, it, stable)).unwrap_or_default();
     let offered = offers(&seen);
-    let needs =
-        offered.iter().flat_map(|it| it.needs.iter().map(|need| (action(it.action), need.clone())));
+    let needs = offered.iter().flat_map(|it| it.needs.iter().map(|need| (it.action, need.clone())));
     let needs = needs.collect();
     let mut offers: Vec<_> = offered.into_iter().map(|it| offer(it, percent)).collect();
     let lack = seen.denial.as_ref().map(|denial| {
@@ -150,17 +148,17 @@ fn step(step: &StepView) -> RolloutStep {
     RolloutStep { step, replicas, pods, traffic: traffic.map(|it| it.to_string()), pause, state }
 }
 
-fn only_step(summary: &PercentSummary, activity: RolloutActivity) -> RolloutStep {
+fn only_step(summary: &PercentSummary, activity: Activity) -> RolloutStep {
     let check = summary.check.as_ref();
     let is_watched =
         check.is_some_and(|it| it.holds_step() && it.status.watch.reached_at.is_some());
     let state = match activity {
         _ if check.is_some_and(|it| it.status.has_failed()) => "failed its checks",
-        RolloutActivity::Moving | RolloutActivity::Stuck if is_watched => "waits for checks",
-        RolloutActivity::Approval => "waits for approval",
-        RolloutActivity::Paused => "paused",
-        RolloutActivity::Moving | RolloutActivity::Stuck => "updating",
-        RolloutActivity::Unready | RolloutActivity::Idle => "done",
+        Activity::Moving | Activity::Stuck if is_watched => "waits for checks",
+        Activity::Approval => "waits for approval",
+        Activity::Paused => "paused",
+        Activity::Moving | Activity::Stuck => "updating",
+        Activity::Unready | Activity::Idle => "done",
     };
     RolloutStep {
         step: 1,
@@ -178,29 +176,18 @@ fn revision(entry: RevisionEntry) -> RolloutRevision {
     RolloutRevision { revision, version, image, pods, update, stable, created }
 }
 
-fn action(action: Action) -> RolloutAction {
-    match action {
-        Action::Approve => RolloutAction::Approve,
-        Action::Pause => RolloutAction::Pause,
-        Action::Resume => RolloutAction::Resume,
-        Action::Retry => RolloutAction::Retry,
-        Action::RollBack => RolloutAction::Rollback,
-        Action::SkipChecks => RolloutAction::SkipChecks,
-    }
-}
-
 /// `percent` is that of a StatefulsetRollout.
 fn offer(Offer { action, seen, effect, .. }: Offer, percent: Option<i64>) -> RolloutOffer {
-    let percent = percent.filter(|_| action == Action::Approve);
+    let percent = percent.filter(|_| action == RolloutAction::Approve);
     let is_higher = |it: &u8| percent.is_some_and(|now| i64::from(*it) > now);
     RolloutOffer {
-        action: self::action(action),
+        action,
         effect: match percent {
             Some(now) => format!("It goes on from {now}% to the percentage that you choose."),
             None => sentence(&format!("it {}", effect.message)),
         },
         seen,
-        to_version: (action == Action::RollBack).then_some(effect.after),
+        to_version: (action == RolloutAction::Rollback).then_some(effect.after),
         percents: PERCENTS.into_iter().filter(is_higher).collect(),
         refused: None,
     }

@@ -6,11 +6,12 @@ use std::time::Duration;
 
 use release::links::LinkSubject;
 use release::model::{
-    Link, OfferRefusal, PodGrid, RolloutAction, RolloutDetail, RolloutKey, RolloutOffer, RolloutRow,
+    Link, OfferRefusal, PodGrid, RolloutDetail, RolloutKey, RolloutOffer, RolloutRow,
 };
 use release::{Caller, ErrorCode, LogScope, Refusal};
 use tokio::time::{Instant, sleep_until};
 use verbs::permission::Permission;
+use view::RolloutAction;
 
 use super::describe::{Description, describe};
 use super::{Located, Rollouts, name, refusal, row};

@@ -1,7 +1,7 @@
 //! A rollout's Pods, as the grid that releases have too.
 
 use release::model::{PodDetail, PodGrid};
-use verbs::view::workload::{PodView, RevisionView};
+use verbs::detail::workload::{PodView, RevisionView};
 
 /// `is_troubled` says that the rollout is stuck or unready, so a Pod that is down is not just starting.
 pub(super) fn grid(workload: &str, revisions: &[RevisionView], is_troubled: bool) -> PodGrid {

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use release::model::{
-    Activity, ListQuery, RolloutCounts, RolloutKind, RolloutList, RolloutQuery, passes,
-};
+use release::model::{ListQuery, RolloutCounts, RolloutKind, RolloutList, RolloutQuery, passes};
 use release::{Caller, Refusal};
+use view::Activity;
 
 use super::row::Place;
 use super::{Rollouts, gaps};

@@ -9,10 +9,9 @@ use release::model::{ContainerSummary, Moment, PodEvent, PodQuery, PodReport, Ro
 use release::{Caller, ErrorCode, LogScope, Refusal};
 use serde::Deserialize;
 use serde_json::Value;
-use verbs::facts::stored;
 use verbs::name::RolloutName;
 use verbs::session::escaped;
-use verbs::{Session, VerbError};
+use verbs::{Session, VerbError, read};
 
 use super::detail::link_subject;
 use super::{Located, Rollouts, log, refusal};
@@ -107,7 +106,7 @@ async fn find(session: &Session, at: PodAddress<'_>) -> Result<Option<Value>, Ve
     if !is_name(at.pod) || !is_name(name) {
         return Ok(None);
     }
-    let Some(workload) = stored::find(session, at.kind, namespace, name).await? else {
+    let Some(workload) = read::workload(session, at.kind, namespace, name).await? else {
         return Ok(None);
     };
     // A list needs no permission beyond that of the watches.

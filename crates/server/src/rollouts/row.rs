@@ -1,9 +1,9 @@
 //! An entry of the index as a caller sees it: whether it needs somebody, and whose it is.
 
 use release::decide::view::needs_person;
-use release::model::{AccessRole, Activity, Moment, OwningRelease, RolloutKey, RolloutRow};
+use release::model::{AccessRole, Moment, OwningRelease, RolloutKey, RolloutRow};
 use release::{Caller, Claim};
-use verbs::facts::kind;
+use view::{Activity, kind};
 
 use super::Rollouts;
 use crate::fleet::{ClusterRollouts, Entry, EntryKey, RowSummary, ScopeRollouts};

@@ -8,10 +8,10 @@ use release::decide::ownership::Ownership;
 use release::links::LinkSubject;
 use release::live::cache_of;
 use release::model::{
-    AccessRole, AuditEntry, PodQuery, PodReport, RolloutAction, RolloutKey, RolloutOutcome,
-    RolloutRequest,
+    AccessRole, AuditEntry, PodQuery, PodReport, RolloutKey, RolloutOutcome, RolloutRequest,
 };
 use release::{Call, Caller, LogScope};
+use view::RolloutAction;
 
 use super::{Releases, ServiceError, not_found};
 use crate::Rollouts;

@@ -8,16 +8,21 @@ use engine::front::statefulset_rollout::Phase;
 use engine::history::{NoUndo, ReleaseHistory};
 use resources::rollout::names::ROLLBACK_IN_BATCH;
 use serde_json::Value;
+use view::Summary;
+use view::plan::plan;
+use view::state::RolloutState;
+use view::workload::is_marked;
 
-use super::rollback::{describe, in_batches, moves, no_stable, no_workload, unsupported};
+use super::rollback::{in_batches, moves, no_stable, no_workload};
 use super::{Edit, rejection, traffic};
-use crate::facts::revision::Revision;
-use crate::facts::rollout::{RolloutFacts, plan};
-use crate::facts::workload::{WorkloadFacts, is_marked};
-use crate::facts::{StatefulsetRolloutFacts, decoded};
+use crate::diagnosis::delete_unready;
+use crate::facts::StatefulsetRolloutFacts;
+use crate::facts::any::unsupported;
+use crate::facts::revision::{Revision, describe};
+use crate::facts::rollout::RolloutFacts;
+use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;
-use crate::state::RolloutState;
-use crate::view::percent::PercentSummary;
+use crate::read::decoded;
 use crate::{RefusalReason, Session, VerbError, group, patch};
 
 const ALREADY: &str = "is already rolling back to the stable revision";
@@ -221,22 +226,6 @@ fn left_behind(
         ));
     }
     advice
-}
-
-/// The command that deletes the unready Pods of an aborted version. Nothing replaces them under OnDelete, and
-/// a StatefulSet may wait for them forever.
-pub(crate) fn delete_unready(
-    found: &FoundRollout,
-    workload: &WorkloadFacts,
-    to: &Revision,
-    on_delete: bool,
-) -> Option<String> {
-    let unready = workload.pods.iter().filter(|pod| {
-        pod.revision != to.hash && pod.deletion.is_none() && pod.ready_since.is_none()
-    });
-    let names: Vec<&str> = unready.map(|pod| pod.name.as_str()).collect();
-    let needed = !names.is_empty() && (on_delete || workload.kind.name() == "StatefulSet");
-    needed.then(|| found.kubectl(&[&["delete", "pod"], names.as_slice()].concat()))
 }
 
 fn going_back(

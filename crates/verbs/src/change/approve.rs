@@ -7,16 +7,16 @@ use engine::reason::Reason;
 use resources::progress::{BatchReleaseProgress, Reported, RolloutProgress, Share};
 use resources::rollout::{BatchRelease, Rollout};
 use serde_json::json;
+use view::Summary;
+use view::check::CheckView;
+use view::plan::plan;
+use view::state::{RolloutState, held};
+use view::wait::{Goal, WaitState};
 
 use super::{Edit, checks};
-use crate::facts::decoded;
-use crate::facts::rollout::plan;
 use crate::find::FoundRollout;
 use crate::observe::Observation;
-use crate::state::{RolloutState, held};
-use crate::view::RolloutSummary;
-use crate::view::check::CheckView;
-use crate::wait::{Goal, WaitState};
+use crate::read::decoded;
 use crate::{RefusalReason, Session, VerbError, patch};
 
 /// `check` is that of the current step, unless it is being waived.

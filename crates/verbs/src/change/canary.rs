@@ -9,8 +9,8 @@ use resources::rollout::Rollout;
 use resources::rollout::engine::rollout::engine_rollout;
 
 use super::retry_conflicts;
-use crate::facts::{decoded, stored};
 use crate::find::FoundRollout;
+use crate::read::{self, decoded};
 use crate::{Session, VerbError};
 
 /// Returns what to add to the command's message. The abort has taken effect by now, so this does not fail it.
@@ -32,7 +32,8 @@ pub(super) async fn remove(session: &Session, found: &FoundRollout) -> String {
 
 /// Whether there was one to delete.
 async fn delete(session: &Session, workload: &Key) -> Result<bool, VerbError> {
-    let live = stored::find(session, Kind::Deployment, &workload.namespace, &workload.name).await?;
+    let live =
+        read::workload(session, Kind::Deployment, &workload.namespace, &workload.name).await?;
     // Otherwise the release goes on, and the operator would create it again.
     if !live.as_ref().is_some_and(is_aborted) {
         return Ok(false);

@@ -6,11 +6,11 @@ use engine::quantity::Percent;
 use resources::progress::{RolloutProgress, StatefulsetRolloutProgress};
 use resources::rollout::Rollout;
 use resources::statefulset_rollout::StatefulsetRollout;
+use view::check::CheckView;
 
 use super::{Edit, approve, percent};
-use crate::facts::decoded;
 use crate::find::FoundRollout;
-use crate::view::check::CheckView;
+use crate::read::decoded;
 use crate::{RefusalReason, VerbError, patch};
 
 /// The checks of the step in progress, if it has any.

@@ -2,11 +2,11 @@
 
 use cluster::ownership::COMMAND_MANAGER;
 use serde_json::Value;
+use view::kind;
+use view::workload::is_marked;
 
 use super::{abort, rejection};
-use crate::facts::kind;
 use crate::facts::rollout::RolloutFacts;
-use crate::facts::workload::is_marked;
 use crate::find::FoundRollout;
 use crate::{Session, VerbError, patch};
 

@@ -5,13 +5,13 @@ use engine::front::Style;
 use engine::reason::Reason;
 use engine::traffic::can_pin;
 use resources::rollout::{Rollout, traffic};
+use view::Summary;
+use view::plan::plan;
+use view::warning::Warning;
 
 use crate::Session;
-use crate::facts::decoded;
-use crate::facts::rollout::plan;
 use crate::find::{FoundRollout, workload};
-use crate::view::steps::StepsSummary;
-use crate::warning::Warning;
+use crate::read::decoded;
 
 /// The warning for a jump to `step`, from 1. It only foretells the status, so errors are ignored.
 pub(super) async fn warning(session: &Session, found: &FoundRollout, step: u32) -> Option<Warning> {

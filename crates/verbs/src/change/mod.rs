@@ -26,11 +26,13 @@ use std::time::Duration;
 use engine::quantity::Percent;
 use serde::Serialize;
 use serde_json::{Value, json};
+use view::warning::PODS_STRANDED;
+use view::warning::Warning;
 
 use crate::find::{FoundRollout, find};
 use crate::name::RolloutName;
+use crate::operator::{operator_silence, stranded_of};
 use crate::patch::PatchRequest;
-use crate::warning::{Warning, operator_silence, stranded_of};
 use crate::{Session, VerbError};
 
 /// Attempts before a conflict is reported.
@@ -126,7 +128,7 @@ async fn attempt(
     operator_down: bool,
 ) -> Result<VerbResult, VerbError> {
     let found = find(session, name).await?;
-    let held = crate::rejected::held(&found.raw);
+    let held = view::rejected::held(&found.raw);
     match verb {
         RolloutVerb::Pause
         | RolloutVerb::Resume
@@ -163,7 +165,12 @@ async fn attempt(
     if *verb == RolloutVerb::Abort {
         change.message.push_str(&abort::finish(session, &found, operator_down).await);
     }
-    let mut warnings = Vec::from_iter(stranded_of(&found).filter(|_| action == "approve"));
+    let mut warnings = Vec::from_iter(
+        found
+            .stranded()
+            .map(|it| Warning::new(PODS_STRANDED, it.message))
+            .filter(|_| action == "approve"),
+    );
     if let RolloutVerb::Approve { step: Some(step) }
     | RolloutVerb::SkipChecks { step: Some(step), .. } = *verb
     {

@@ -8,39 +8,28 @@ use engine::quantity::Percent;
 use engine::reason::Reason;
 use engine::remedy::Remedy;
 use resources::progress::{RolloutProgress, StatefulsetRolloutProgress};
+use view::RolloutAction;
+use view::check::CheckView;
+use view::state::kept_after_rollback;
+use view::warning::Warning;
+use view::{Activity, Summary, rejected};
 
-use super::rollback::{describe, moves};
+use super::rollback::moves;
 use super::{
     Edit, abort, approve, checks, pause, percent, resume, retry, retry_conflicts, traffic, undo,
 };
-use crate::activity::RolloutActivity;
 use crate::facts::any::AnyFacts;
+use crate::facts::revision::describe;
 use crate::name::RolloutName;
 use crate::patch::PatchRequest;
 use crate::permission::Permission;
 use crate::shown::ShownRollout;
-use crate::view::RolloutSummary;
-use crate::view::check::CheckView;
-use crate::warning::Warning;
-use crate::{RefusalReason, Session, VerbError, group, rejected};
-
-/// What a button does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Action {
-    Approve,
-    Pause,
-    Resume,
-    Retry,
-    /// `abort` during a release, and `undo` after one.
-    RollBack,
-    /// `approve --skip-checks`.
-    SkipChecks,
-}
+use crate::{RefusalReason, Session, VerbError, group};
 
 /// An action that applies now.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Offer {
-    pub action: Action,
+    pub action: RolloutAction,
     /// For [`Press::seen`].
     pub seen: String,
     pub effect: Effect,
@@ -61,7 +50,7 @@ pub struct Effect {
 /// An offer that somebody takes.
 #[derive(Clone, Copy, Debug)]
 pub struct Press<'a> {
-    pub action: Action,
+    pub action: RolloutAction,
     pub seen: &'a str,
     /// For the approval of a StatefulsetRollout.
     pub percent: Percent,
@@ -78,18 +67,18 @@ struct Proposal {
 
 /// The actions that apply to a rollout now.
 pub fn offers(seen: &ShownRollout) -> Vec<Offer> {
-    use Action::{Approve, Pause, Resume, Retry, RollBack, SkipChecks};
+    use RolloutAction::{Approve, Pause, Resume, Retry, Rollback, SkipChecks};
     let offer = |action| {
         let press = Press { action, seen: "", percent: Percent::ALL, seed: 0, note: "" };
         let Proposal { writes, effect } = propose(seen, press, seen.silence.is_some()).ok()?;
         let mut needs: Vec<_> = writes.iter().map(PatchRequest::permission).collect();
-        if let (RollBack, AnyFacts::Rollout(facts), Some(_)) = (action, &seen.facts, &seen.silence)
+        if let (Rollback, AnyFacts::Rollout(facts), Some(_)) = (action, &seen.facts, &seen.silence)
         {
             needs.extend(traffic::needs(&seen.found, &facts.rollout));
         }
         Some(Offer { action, seen: seen.token(action), effect, needs })
     };
-    [Approve, Resume, Pause, Retry, SkipChecks, RollBack].into_iter().filter_map(offer).collect()
+    [Approve, Resume, Pause, Retry, SkipChecks, Rollback].into_iter().filter_map(offer).collect()
 }
 
 /// Takes an offer. The warning says why it may not take effect.
@@ -100,7 +89,7 @@ pub async fn take(
 ) -> Result<(Effect, Option<Warning>), VerbError> {
     let run = |is_down| retry_conflicts(move || attempt(session, name, press, is_down));
     match press.action {
-        Action::RollBack => super::even_without_operator(false, run).await,
+        RolloutAction::Rollback => super::even_without_operator(false, run).await,
         _ => run(false).await,
     }
 }
@@ -112,7 +101,7 @@ async fn attempt(
     webhook_down: bool,
 ) -> Result<(Effect, Option<Warning>), VerbError> {
     let mut seen = match press.action {
-        Action::RollBack => ShownRollout::read(session, name).await?,
+        RolloutAction::Rollback => ShownRollout::read(session, name).await?,
         _ => ShownRollout::read_without_pods(session, name).await?,
     };
     if let Some(denial) = seen.denial.take() {
@@ -123,13 +112,13 @@ async fn attempt(
     }
     let operator_down = webhook_down || seen.silence.is_some();
     let Proposal { writes, mut effect } = propose(&seen, press, operator_down)?;
-    if let (Action::RollBack, AnyFacts::Rollout(facts)) = (press.action, &seen.facts) {
+    if let (RolloutAction::Rollback, AnyFacts::Rollout(facts)) = (press.action, &seen.facts) {
         abort::prepare(session, &seen.found, facts, operator_down).await?;
     }
     for write in writes {
         write.send(session).await?;
     }
-    if press.action == Action::RollBack {
+    if press.action == RolloutAction::Rollback {
         effect.message.push_str(&abort::finish(session, &seen.found, operator_down).await);
     }
     Ok((effect, seen.silence))
@@ -146,8 +135,10 @@ fn propose(
     let mut after = before.clone();
     let check = listed.summary.check().filter(|it| it.status.is_open());
     let edit = match (press.action, &listed.summary) {
-        (Action::RollBack, summary) => return roll_back(seen, summary.version(), operator_down),
-        (Action::Approve, RolloutSummary::StatefulsetRollout(it)) => {
+        (RolloutAction::Rollback, summary) => {
+            return roll_back(seen, summary.version(), operator_down);
+        }
+        (RolloutAction::Approve, RolloutSummary::StatefulsetRollout(it)) => {
             // Old Pods that are down may be why the new version is wanted.
             let has_arrived = it.current && it.phase == Phase::Done && !it.has_broken_pods;
             let waits = has_arrived && it.blocked.is_none() && it.is_partial;
@@ -158,48 +149,50 @@ fn propose(
             percent::decide(found, press.percent, check)?
         }
         // The step that waits may still be that of the template before.
-        (Action::Approve | Action::SkipChecks, summary) if !is_seen(summary) => {
+        (RolloutAction::Approve | RolloutAction::SkipChecks, summary) if !is_seen(summary) => {
             return refuse("has a change that the operator has not seen yet");
         }
-        (Action::Approve, _) if listed.activity == RolloutActivity::Stuck => {
+        (RolloutAction::Approve, _) if listed.activity == Activity::Stuck => {
             return refuse("is stuck, and an approval does not get past that");
         }
-        (Action::Approve, _) => {
+        (RolloutAction::Approve, _) => {
             after = "approved".to_owned();
             let edit = approve::decide(found, None, check)?;
             Edit { message: format!("goes on. {}", capitalised(&edit.message)), ..edit }
         }
-        (Action::Pause, summary) if !is_under_way(summary) => {
+        (RolloutAction::Pause, summary) if !is_under_way(summary) => {
             return refuse("has nothing in progress to pause");
         }
-        (Action::Pause, _) => {
+        (RolloutAction::Pause, _) => {
             after = "paused".to_owned();
             reworded(pause::decide(found)?, "updates no further Pod until it is resumed")
         }
-        (Action::Resume, _) => reworded(resume::decide(found)?, "goes on from where it is paused"),
-        (Action::SkipChecks, _) if !check.is_some_and(CheckView::holds_step) => {
+        (RolloutAction::Resume, _) => {
+            reworded(resume::decide(found)?, "goes on from where it is paused")
+        }
+        (RolloutAction::SkipChecks, _) if !check.is_some_and(CheckView::holds_step) => {
             return refuse("does not wait for any check");
         }
-        (Action::SkipChecks, _) => {
+        (RolloutAction::SkipChecks, _) => {
             after = "checks skipped".to_owned();
             checks::skip(found, press.note, None, None)?
         }
-        (Action::Retry, summary) if check.is_some_and(|it| it.status.has_failed()) => {
+        (RolloutAction::Retry, summary) if check.is_some_and(|it| it.status.has_failed()) => {
             let Some(failed) = check.filter(|it| it.has_failed() && is_seen(summary)) else {
                 return refuse("has a change that the operator has not seen yet");
             };
             checks::retry(found, failed)
         }
-        (Action::Retry, _) if !may_retry(&seen.facts) => return refuse("has not failed"),
-        (Action::Retry, RolloutSummary::StatefulsetRollout(it)) if it.rejected.is_none() => {
+        (RolloutAction::Retry, _) if !may_retry(&seen.facts) => return refuse("has not failed"),
+        (RolloutAction::Retry, RolloutSummary::StatefulsetRollout(it)) if it.rejected.is_none() => {
             reworded(retry::decide(found, None, press.seed)?, "starts again with the same template")
         }
-        (Action::Retry, _) => retry::decide(found, seen.workload(), press.seed)?,
+        (RolloutAction::Retry, _) => retry::decide(found, seen.workload(), press.seed)?,
     };
     let mut writes = edit.writes.into_iter();
     let Some(first) = writes.next() else { return refuse(&edit.message) };
     // A pause does no harm later, and a busy status must not keep it out.
-    let guard = if press.action == Action::Pause { "uid" } else { "resourceVersion" };
+    let guard = if press.action == RolloutAction::Pause { "uid" } else { "resourceVersion" };
     let effect = Effect { message: edit.message, before, after };
     Ok(Proposal {
         writes: std::iter::once(first.guarded_by(guard)).chain(writes).collect(),
@@ -263,7 +256,7 @@ fn may_retry(facts: &AnyFacts) -> bool {
         AnyFacts::StatefulsetRollout(facts) => facts,
         AnyFacts::Rollout(it) => {
             return rejected::of(&it.raw).is_none_or(|it| it.held)
-                || group::kept_after_rollback(&RolloutProgress::of(&it.rollout)).is_some();
+                || kept_after_rollback(&RolloutProgress::of(&it.rollout)).is_some();
         }
     };
     let status = StatefulsetRolloutProgress::of(&facts.rollout);

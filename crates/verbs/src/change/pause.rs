@@ -5,8 +5,8 @@ use resources::statefulset_rollout::{ROLLBACK_ANNOTATION, RollbackMark};
 use serde_json::json;
 
 use super::{Edit, spec};
-use crate::facts::decoded;
 use crate::find::FoundRollout;
+use crate::read::decoded;
 use crate::{VerbError, patch};
 
 pub(super) fn decide(found: &FoundRollout) -> Result<Edit, VerbError> {

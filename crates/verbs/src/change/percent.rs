@@ -6,11 +6,11 @@ use engine::quantity::Percent;
 use resources::progress::StatefulsetRolloutProgress;
 use resources::statefulset_rollout::StatefulsetRollout;
 use serde_json::json;
+use view::check::CheckView;
 
 use super::{Edit, checks};
-use crate::facts::decoded;
 use crate::find::FoundRollout;
-use crate::view::check::CheckView;
+use crate::read::decoded;
 use crate::{RefusalReason, VerbError, patch};
 
 /// `check` is that of the current step, unless it is being waived.

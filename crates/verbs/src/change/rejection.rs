@@ -7,13 +7,13 @@ use cluster::rollback::{ROLLOUT_TEMPLATE, WORKLOAD_TEMPLATE};
 use engine::history::ReleaseHistory;
 use engine::rejection::{ABORTED, Rejection};
 use serde_json::Value;
+use view::state::RolloutState;
 
 use crate::facts::StatefulsetRolloutFacts;
 use crate::facts::revision::Revision;
 use crate::facts::rollout::RolloutFacts;
 use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;
-use crate::state::RolloutState;
 use crate::{RefusalReason, VerbError};
 
 /// What the abort of a StatefulsetRollout rejects.

@@ -3,13 +3,13 @@
 use cluster::{Front, Kind};
 use jiff::Timestamp;
 use serde_json::json;
+use view::state::RolloutState;
 
 use super::{Edit, spec};
 use crate::facts::StatefulsetRolloutFacts;
 use crate::facts::rollout::RolloutFacts;
 use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;
-use crate::state::RolloutState;
 use crate::{RefusalReason, Session, VerbError, patch};
 
 pub(super) async fn decide(

@@ -5,11 +5,11 @@ use resources::progress::StatefulsetRolloutProgress;
 use resources::rollout::Rollout;
 use resources::statefulset_rollout::StatefulsetRollout;
 use serde_json::json;
+use view::state::RolloutState;
 
 use super::{Edit, spec};
-use crate::facts::decoded;
 use crate::find::FoundRollout;
-use crate::state::RolloutState;
+use crate::read::decoded;
 use crate::{VerbError, patch};
 
 pub(super) fn decide(found: &FoundRollout) -> Result<Edit, VerbError> {

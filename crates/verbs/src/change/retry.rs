@@ -10,11 +10,13 @@ use resources::progress::RolloutProgress;
 use resources::rejection::{ANNOTATION, RETRY};
 use resources::rollout::Rollout;
 use serde_json::{Value, json};
+use view::state::kept_after_rollback;
+use view::{kind, rejected};
 
 use super::{Edit, checks, spec};
-use crate::facts::{decoded, kind};
 use crate::find::{self, FoundRollout};
-use crate::{RefusalReason, Session, VerbError, group, patch, rejected};
+use crate::read::decoded;
+use crate::{RefusalReason, Session, VerbError, group, patch};
 
 /// A Rollout's workload, if [`decide`] needs it.
 pub(super) async fn workload(
@@ -117,7 +119,7 @@ fn accept_failure(found: &FoundRollout, seed: u64) -> Option<Edit> {
     let message = format!(
         "stays at the stable revision and gives up its turn in group {}: members with a pending \
          change are updated next",
-        group::kept_after_rollback(&status)?
+        kept_after_rollback(&status)?
     );
     // Any edit of the spec clears the failure, and this one does nothing else.
     Some(spec(found, &json!({"changeID": identity(seed)}), message))

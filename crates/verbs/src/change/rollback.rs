@@ -5,16 +5,10 @@ use resources::progress::RolloutProgress;
 use resources::rollout::names::ROLLBACK_IN_BATCH;
 
 use crate::facts::revision::Revision;
+use crate::facts::revision::describe;
 use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;
 use crate::{RefusalReason, VerbError};
-
-pub(crate) fn unsupported<T>(found: &FoundRollout) -> Result<T, VerbError> {
-    found.refuse(
-        RefusalReason::Unsupported,
-        "follows its workload's template: put the earlier template into the workload",
-    )
-}
 
 pub(super) fn no_workload<T>(found: &FoundRollout) -> Result<T, VerbError> {
     found.refuse(
@@ -47,11 +41,6 @@ pub(super) fn in_batches(found: &FoundRollout, workload: &WorkloadFacts) -> bool
         && workload.kind.facts().rolls_back_in_batches
 }
 
-/// `revision 1 (v1, web:v1)`.
-pub(crate) fn describe(revision: &Revision) -> String {
-    format!("revision {} ({}, {})", revision.number, revision.version, revision.image)
-}
-
 /// Pods that run another revision, and all of them; those that are going already are left out.
 pub(super) fn moves(workload: &WorkloadFacts, to: &Revision) -> (usize, usize) {
     let staying = workload.pods.iter().filter(|pod| pod.deletion.is_none());
@@ -65,7 +54,7 @@ pub(super) fn suggest_abort(found: &FoundRollout, mut error: VerbError) -> VerbE
         && RolloutProgress::read(&found.raw)
             .is_ok_and(|it| it.known_phase() == Some(Phase::Progressing))
     {
-        *abortable = Some(Box::new(found.clone()));
+        *abortable = Some(found.command("abort"));
     }
     error
 }

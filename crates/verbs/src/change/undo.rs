@@ -5,21 +5,20 @@ use engine::history::{NoUndo, ReleaseHistory};
 use engine::rejection::Rejection;
 use resources::statefulset_rollout::{PodVersion, pod_version};
 use serde::Serialize;
+use view::state::RolloutState;
 
-use super::rollback::{
-    choices, describe, in_batches, moves, no_stable, no_workload, suggest_abort, unsupported,
-};
+use super::rollback::{choices, in_batches, moves, no_stable, no_workload, suggest_abort};
 use super::{rejection, retry_conflicts};
 use crate::error::Missing;
 use crate::facts::StatefulsetRolloutFacts;
-use crate::facts::revision::Revision;
+use crate::facts::any::unsupported;
+use crate::facts::revision::{Revision, describe};
 use crate::facts::rollout::RolloutFacts;
 use crate::facts::workload::WorkloadFacts;
 use crate::find::{FoundRollout, find};
 use crate::name::RolloutName;
+use crate::operator::operator_silence;
 use crate::patch::{self, PatchRequest};
-use crate::state::RolloutState;
-use crate::warning::operator_silence;
 use crate::{RefusalReason, Session, VerbError};
 
 /// The arguments of [`undo`].
@@ -141,7 +140,9 @@ fn refuse_held(
     held: Option<Rejection>,
     wanted: Option<i64>,
 ) -> Result<(), VerbError> {
-    let number = |it: &Rejection| crate::rejected::revision(it, workload).map(|it| it.number);
+    let number = |it: &Rejection| {
+        crate::facts::workload::rejected_revision(it, workload).map(|it| it.number)
+    };
     rejection::refuse(found, held.filter(|it| wanted.is_none() || wanted == number(it)))
 }
 

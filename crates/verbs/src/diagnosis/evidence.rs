@@ -8,11 +8,11 @@ use engine::health_check::crash_loop;
 use jiff::Timestamp;
 use resources::progress::BatchReleaseProgress;
 use serde_json::Value;
+use view::warning::Warning;
 
 use crate::Session;
 use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;
-use crate::warning::Warning;
 
 /// The warning Events of a namespace, and the worst problem of a workload's Pods.
 #[derive(Default)]

@@ -7,9 +7,9 @@ use engine::reason::Reason;
 use engine::world::{Budget, BudgetLimit};
 use resources::update_rules::GROUP;
 use serde_json::{Value, json};
+use view::kind;
 
 use super::next::NextSteps;
-use crate::facts::kind;
 use crate::facts::workload::WorkloadFacts;
 
 impl NextSteps<'_> {

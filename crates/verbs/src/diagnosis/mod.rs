@@ -12,20 +12,23 @@ use engine::remedy::Remedy;
 use resources::progress::{RolloutProgress, StatefulsetRolloutProgress};
 use serde::Serialize;
 use serde_json::json;
+use view::blocked::Blocked;
+use view::state::kept_after_rollback;
+use view::state::{AfterChecks, RolloutState};
+use view::{Summary, rejected};
 
 use self::evidence::Evidence;
 use self::next::NextSteps;
-use crate::change::abort::delete_unready;
+
+use crate::detail::rollout::RolloutView;
+use crate::detail::statefulset_rollout::StatefulsetRolloutView;
 use crate::facts::StatefulsetRolloutFacts;
+use crate::facts::revision::Revision;
 use crate::facts::rollout::RolloutFacts;
+use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;
-use crate::state::{AfterChecks, RolloutState};
-use crate::view::Blocked;
-use crate::view::batch::BatchSummary;
-use crate::view::percent::StatefulsetRolloutView;
-use crate::view::steps::RolloutView;
-use crate::warning::operator_silence;
-use crate::{Session, group, patch, rejected};
+use crate::operator::operator_silence;
+use crate::{Session, group, patch};
 
 const GIVE_UP_TURN: &str =
     "pass the turn on (first abort the members that have the same bad change)";
@@ -240,7 +243,7 @@ pub async fn rollout(
     next.leave_routing(&facts.rollout, all);
     next.checks(all.check.as_ref());
     next.rejected();
-    if group::kept_after_rollback(&status).is_some() {
+    if kept_after_rollback(&status).is_some() {
         next.advance(GIVE_UP_TURN, "retry");
     }
     if all.paused && all.blocked.is_some() {
@@ -302,4 +305,20 @@ fn is_failure(reason: Option<Reason>, evidence: &Evidence) -> bool {
                     | Remedy::RollBackOrAcceptLostNodes
             )
         )
+}
+
+/// The command that deletes the unready Pods of an aborted version. Nothing replaces them under OnDelete, and
+/// a StatefulSet may wait for them forever.
+pub(crate) fn delete_unready(
+    found: &FoundRollout,
+    workload: &WorkloadFacts,
+    to: &Revision,
+    on_delete: bool,
+) -> Option<String> {
+    let unready = workload.pods.iter().filter(|pod| {
+        pod.revision != to.hash && pod.deletion.is_none() && pod.ready_since.is_none()
+    });
+    let names: Vec<&str> = unready.map(|pod| pod.name.as_str()).collect();
+    let needed = !names.is_empty() && (on_delete || workload.kind.name() == "StatefulSet");
+    needed.then(|| found.kubectl(&[&["delete", "pod"], names.as_slice()].concat()))
 }

@@ -2,10 +2,11 @@
 
 use cluster::{Front, Kind};
 use engine::analysis::{self, Verdict};
-use engine::explain::{Details, HeldBy, Remedy};
+use engine::explain::{Details, HeldBy};
 use engine::history::ReleaseHistory;
 use engine::quantity::IntOrPercent;
 use engine::reason::Reason;
+use engine::remedy::Remedy;
 use engine::rollback::old_pods_down;
 use engine::world::BudgetLimit;
 use resources::checks::impossible_name;
@@ -13,17 +14,16 @@ use resources::update_rules::{
     ANNOTATIONS, GROUP, MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST, UpdateRules,
 };
 use serde_json::{Value, json};
+use view::check::CheckView;
+use view::kind;
+use view::warning::Warning;
 
 use super::NextStep;
 use super::evidence::Evidence;
 use super::fleet::down;
-use crate::change::rollback::describe;
-use crate::facts::kind;
-use crate::facts::revision::Revision;
+use crate::facts::revision::{Revision, describe};
 use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;
-use crate::view::check::CheckView;
-use crate::warning::Warning;
 
 /// Collects the commands for one rollout, in the order of the calls.
 pub(super) struct NextSteps<'a> {
@@ -155,7 +155,7 @@ impl<'a> NextSteps<'a> {
 
     /// The way past a held revision. The better one, a change in Git, is no command.
     pub(super) fn rejected(&mut self) {
-        if crate::rejected::held(&self.found.raw).is_some() {
+        if view::rejected::held(&self.found.raw).is_some() {
             self.advance(
                 "go on with what Git has, if it is reverted or the revision is not to blame (else fix it there)",
                 "retry",

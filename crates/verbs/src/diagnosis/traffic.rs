@@ -3,14 +3,14 @@
 use engine::reason::Reason;
 use engine::traffic::{Targets, TrafficStatus};
 use resources::progress::Share;
-use resources::rollout::Rollout;
-use resources::rollout::traffic;
+use resources::rollout::{Rollout, traffic};
+use view::Summary;
+use view::blocked::Blocked;
+use view::check::CheckView;
+use view::state::RolloutState;
 
 use super::next::NextSteps;
-use crate::state::RolloutState;
-use crate::view::check::CheckView;
-use crate::view::steps::StepsSummary;
-use crate::view::{self, Blocked};
+use crate::detail;
 
 impl NextSteps<'_> {
     /// The ways out of a block by Services or routes. `object` is the Rollout for kubectl.

@@ -2,10 +2,12 @@
 
 use cluster::Front;
 
+use super::StatefulsetRolloutFacts;
 use super::revision::Revision;
 use super::workload::WorkloadFacts;
-use super::{StatefulsetRolloutFacts, decoded};
-use crate::change::rollback::unsupported;
+use crate::RefusalReason;
+use crate::read::decoded;
+
 use crate::facts::rollout::RolloutFacts;
 use crate::find::FoundRollout;
 use crate::{Session, VerbError};
@@ -59,4 +61,11 @@ impl AnyFacts {
             Self::Rollout(it) => it.stable(),
         }
     }
+}
+
+pub(crate) fn unsupported<T>(found: &FoundRollout) -> Result<T, VerbError> {
+    found.refuse(
+        RefusalReason::Unsupported,
+        "follows its workload's template: put the earlier template into the workload",
+    )
 }

@@ -3,11 +3,9 @@
 //! [`StatefulsetRolloutFacts`] describe a StatefulsetRollout, [`rollout::RolloutFacts`] a Rollout. Both contain
 //! [`workload::WorkloadFacts`].
 
-pub mod kind;
 pub mod any;
 pub mod revision;
 pub mod rollout;
-pub mod stored;
 pub mod workload;
 
 use engine::history::ReleaseHistory;
@@ -19,6 +17,7 @@ use serde_json::Value;
 use self::revision::Revision;
 use self::workload::WorkloadFacts;
 use crate::error::{Failed, Missing};
+use crate::read::decoded;
 use crate::{Session, VerbError};
 
 /// A StatefulsetRollout with its StatefulSet.
@@ -76,7 +75,7 @@ impl StatefulsetRolloutFacts {
     pub(crate) fn held(&self) -> Option<Rejection> {
         let is_seen =
             self.raw["status"]["observedGeneration"] == self.raw["metadata"]["generation"];
-        crate::rejected::held(&self.raw).filter(|_| is_seen)
+        view::rejected::held(&self.raw).filter(|_| is_seen)
     }
 
     /// The revision that is rolled out; `None` while the template is new.
@@ -86,23 +85,4 @@ impl StatefulsetRolloutFacts {
         }
         self.workload.as_ref()?.revision_of(self.rollout.spec.statefulset.template()?)
     }
-}
-
-/// Fails if the session's namespace does not exist.
-pub async fn require_namespace(session: &Session) -> Result<(), VerbError> {
-    let namespace = session.namespace.as_str();
-    let path = format!("/api/v1/namespaces/{namespace}");
-    match session.get(&path, &format!("namespace {namespace}")).await {
-        Err(VerbError::NotFound(_)) => Err(Missing::Namespace(session.search_scope()).into()),
-        // Who may not look at namespaces may well look into this one.
-        _ => Ok(()),
-    }
-}
-
-/// An object as the type that is meant, or which object cannot be read and why.
-pub fn decoded<T: DeserializeOwned>(object: &Value, kind: &str) -> Result<T, VerbError> {
-    T::deserialize(object).map_err(|source| {
-        let name = object["metadata"]["name"].as_str().unwrap_or("without a name");
-        Failed::Undecodable { object: format!("{kind} {name}"), source }.into()
-    })
 }

@@ -70,6 +70,11 @@ impl Revision {
     }
 }
 
+/// `revision 1 (v1, web:v1)`.
+pub(crate) fn describe(revision: &Revision) -> String {
+    format!("revision {} ({}, {})", revision.number, revision.version, revision.image)
+}
+
 #[cfg(test)]
 mod tests {
 

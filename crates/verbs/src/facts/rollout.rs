@@ -9,10 +9,11 @@ use resources::progress::RolloutProgress;
 use resources::rollout::names::STABLE_REVISION;
 use resources::rollout::{PlanError, Rollout, StepPlan};
 use serde_json::Value;
+use view::kind;
 
 use super::revision::Revision;
 use super::workload::WorkloadFacts;
-use super::{decoded, kind};
+use crate::read::decoded;
 use crate::{Session, VerbError, resource};
 
 /// A Rollout with its workload and BatchRelease.
@@ -62,8 +63,8 @@ impl RolloutFacts {
 
     /// The rejection that is held, unless the workload shows that it has just ended.
     pub(crate) fn held(&self) -> Option<Rejection> {
-        let ended = self.workload.as_ref().is_some_and(|it| crate::rejected::has_ended(&it.raw));
-        crate::rejected::held(&self.raw).filter(|_| !ended)
+        let ended = self.workload.as_ref().is_some_and(|it| view::rejected::has_ended(&it.raw));
+        view::rejected::held(&self.raw).filter(|_| !ended)
     }
 
     /// Whether the Rollout waits to be told which revision is stable.
@@ -81,11 +82,6 @@ impl RolloutFacts {
         let labelled = workload.raw["metadata"]["labels"][STABLE_REVISION].as_str();
         labelled.into_iter().chain(recorded.as_deref()).find_map(|word| workload.revision(word))
     }
-}
-
-/// The steps, or why they cannot be followed.
-pub fn plan(rollout: &Rollout) -> Result<StepPlan, PlanError> {
-    StepPlan::of_rollout(&rollout.spec)
 }
 
 /// `deployment web`, as the Rollout names it.

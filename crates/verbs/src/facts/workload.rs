@@ -7,16 +7,21 @@ use cluster::cached::replica_set::fingerprint;
 use cluster::cached::{CachedBudget, CachedPod, CachedReplicaSet};
 use cluster::kind::RevisionSource;
 use cluster::rollback::clean;
+use cluster::rollback::rejected;
 use cluster::workload::canary::{self, copy};
+use cluster::workload::template_fingerprint;
 use cluster::{Key, Kind};
+use engine::rejection::Rejection;
 use engine::world::Pod;
 use futures::try_join;
 use jiff::Timestamp;
 use resources::rollout::names::IN_PROGRESSING;
 use serde_json::{Value, json};
+use view::kind;
+use view::workload::replicas;
 
 use super::revision::Revision;
-use super::{decoded, kind, stored};
+use crate::read::{self, decoded};
 use crate::session::escaped;
 use crate::{Session, VerbError};
 
@@ -57,7 +62,7 @@ impl WorkloadFacts {
         namespace: &str,
         name: &str,
     ) -> Result<Option<Self>, VerbError> {
-        let found = stored::find(session, kind, namespace, name).await?;
+        let found = read::workload(session, kind, namespace, name).await?;
         let Some(raw) = found else { return Ok(None) };
         let selector = escaped(&resources::statefulset_rollout::convert::selector(
             raw.pointer("/spec/selector"),
@@ -215,20 +220,6 @@ fn canary_sets(
     Ok((found, hash))
 }
 
-/// Pods that a workload asks for.
-pub fn replicas(kind: Kind, raw: &Value) -> u32 {
-    let number = match kind.is_on_nodes() {
-        true => raw["status"]["desiredNumberScheduled"].as_u64().unwrap_or(0),
-        false => raw["spec"]["replicas"].as_u64().unwrap_or(1),
-    };
-    u32::try_from(number).unwrap_or(u32::MAX)
-}
-
-/// Whether a release holds the workload.
-pub fn is_marked(raw: &Value) -> bool {
-    raw["metadata"]["annotations"].get(IN_PROGRESSING).is_some()
-}
-
 fn is_controlled_by(object: &Value, uid: &str) -> bool {
     let owners = object["metadata"]["ownerReferences"].as_array();
     owners.into_iter().flatten().any(|owner| owner["controller"] == true && owner["uid"] == uid)
@@ -236,4 +227,15 @@ fn is_controlled_by(object: &Value, uid: &str) -> bool {
 
 fn all<T: serde::de::DeserializeOwned>(objects: &[Value], kind: &str) -> Result<Vec<T>, VerbError> {
     objects.iter().map(|object| decoded(object, kind)).collect()
+}
+
+/// The rejected one among a workload's revisions. A status does not call a Deployment's by its ReplicaSet's hash.
+pub(crate) fn rejected_revision<'a>(
+    rejection: &Rejection,
+    workload: &'a WorkloadFacts,
+) -> Option<&'a Revision> {
+    workload.revision(&rejection.revision).or_else(|| {
+        let record = rejected::read(&workload.raw)?;
+        workload.revisions.iter().find(|it| template_fingerprint(&it.template) == record.template)
+    })
 }

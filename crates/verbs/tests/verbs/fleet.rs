@@ -5,18 +5,17 @@ use engine::world::ObjectName;
 use fakeapi::{FakeApi, embedded, web};
 use resources::update_rules::{GROUP, UPDATE_BY};
 use serde_json::{Value, json};
-use verbs::activity::RolloutActivity;
-use verbs::change::offer::{Action, offers};
+use verbs::change::offer::offers;
 use verbs::change::{RolloutVerb, apply};
+use verbs::detail::AnyView;
 use verbs::find::find;
-use verbs::list::ListedRollout;
 use verbs::name::{RolloutName, object};
 use verbs::observe::Observation;
 use verbs::shown::ShownRollout;
-use verbs::view::AnyView;
-use verbs::wait::{Goal, WaitState};
+use view::wait::{Goal, WaitState};
+use view::{Activity, ListedRollout, RolloutAction};
 
-use crate::view::view_of;
+use crate::detail::view_of;
 
 const STRANDED: &str = "1 Pod is down because of Nodes: tester-2 (Node node-0 is unreachable)";
 const SINCE: &str = "2026-11-29T11:40:00Z";
@@ -88,7 +87,7 @@ async fn holds_from_outside_lead_to_their_source_and_only_blocks_are_stuck() {
         assert_eq!(next[1].contains("sluice.dev/group-"), message.contains("group"), "{next:?}");
         assert_eq!(view["group"], json!({"name": "db", "turn": "db-a"}));
         let listed = ListedRollout::of_percent(&serde_json::from_value(rollout).unwrap(), None);
-        assert_eq!(listed.activity == RolloutActivity::Stuck, since.is_some());
+        assert_eq!(listed.activity == Activity::Stuck, since.is_some());
         assert_eq!(listed.since.map(|it| it.to_string()).as_deref(), since);
     }
 }
@@ -151,7 +150,7 @@ async fn an_abort_and_a_retry_after_a_rollback_pass_the_turn_on() {
             None,
             None,
         );
-        assert_eq!(listed.activity == RolloutActivity::Stuck, verb != RolloutVerb::Abort);
+        assert_eq!(listed.activity == Activity::Stuck, verb != RolloutVerb::Abort);
         let api = FakeApi::in_steps_with(&rollout, &web::deployment("v2"));
         let done = apply(&api.session(), &name("web"), verb).await.unwrap();
         assert!(done.message.contains("with a pending change"), "{done:?}");
@@ -172,10 +171,10 @@ async fn a_version_that_has_leaked_to_all_pods_can_still_be_approved_or_aborted(
     let view = view_of(api.clone(), &rollout).await;
     assert!(column(&view["next"], "command")[0].ends_with("--percent 100"), "{view}");
     let seen = ShownRollout::read(&api.session(), &name("tester")).await.unwrap();
-    assert_eq!(seen.listed().activity, RolloutActivity::Approval);
+    assert_eq!(seen.listed().activity, Activity::Approval);
     assert_eq!(seen.facts.stable().unwrap().version, "v1");
     let actions: Vec<_> = offers(&seen).iter().map(|it| it.action).collect();
-    assert_eq!(actions, [Action::Approve, Action::RollBack]);
+    assert_eq!(actions, [RolloutAction::Approve, RolloutAction::Rollback]);
 }
 
 #[tokio::test(start_paused = true)]

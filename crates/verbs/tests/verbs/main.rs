@@ -9,4 +9,4 @@ mod patch;
 mod rejected;
 mod session;
 mod state;
-mod view;
+mod detail;

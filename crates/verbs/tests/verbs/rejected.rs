@@ -4,15 +4,15 @@ use cluster::workload::template_fingerprint;
 use fakeapi::{FakeApi, web};
 use resources::rejection::{ANNOTATION, RETRY, Record};
 use serde_json::{Value, json};
-use verbs::activity::RolloutActivity;
-use verbs::change::offer::{Action, offers};
+use verbs::change::offer::offers;
 use verbs::change::undo::{UndoOptions, undo};
 use verbs::change::{RolloutVerb, apply};
 use verbs::history::history;
 use verbs::name::object;
 use verbs::observe::Observation;
 use verbs::shown::ShownRollout;
-use verbs::wait::{Goal, WaitState, percent};
+use view::wait::{Goal, WaitState, percent};
+use view::{Activity, RolloutAction};
 
 const TESTER: &str =
     "/apis/bedrock.operator.slack.com/v1/namespaces/default/statefulsetrollouts/tester";
@@ -127,8 +127,11 @@ async fn every_view_shows_the_hold_and_offers_only_a_retry() {
     for (api, name) in [by_percent(true), by_steps("v2")] {
         let session = api.session();
         let mut seen = ShownRollout::read(&session, &object(name).unwrap()).await.unwrap();
-        assert_eq!(seen.listed().activity, RolloutActivity::Stuck);
-        assert_eq!(Vec::from_iter(offers(&seen).iter().map(|it| it.action)), [Action::Retry]);
+        assert_eq!(seen.listed().activity, Activity::Stuck);
+        assert_eq!(
+            Vec::from_iter(offers(&seen).iter().map(|it| it.action)),
+            [RolloutAction::Retry]
+        );
         let verdict = Observation::at(&session, &seen.found, &[Goal::Done]).await.unwrap().verdict;
         assert!(
             matches!(&verdict, WaitState::Failed(why) if why.contains("it crashed")),

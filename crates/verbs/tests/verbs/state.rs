@@ -1,7 +1,7 @@
 use fakeapi::web::{deployment, deployment_done, healthy, rollout_at};
 use resources::rollout::Rollout;
 use serde_json::{Value, json};
-use verbs::state::RolloutState;
+use view::state::RolloutState;
 
 fn check(rollout: &Value, workload: &Value, expect: &RolloutState) {
     let rollout: Rollout = serde_json::from_value(rollout.clone()).expect("the fixture works");

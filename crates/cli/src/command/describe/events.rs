@@ -5,8 +5,8 @@ use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::Value;
 use verbs::session::escaped;
-use verbs::view::age::age;
 use verbs::{Session, VerbError};
+use view::age::age;
 
 use crate::exit::Failure;
 use crate::show::paint::{Paint, Tone};

@@ -14,8 +14,8 @@ use resources::rollout::names::{
 use serde::Serialize;
 use serde_json::Value;
 use verbs::commands::Commands;
-use verbs::facts::{kind, stored};
-use verbs::{Session, VerbError};
+use verbs::{Session, VerbError, read};
+use view::kind;
 
 use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::{Format, Out};
@@ -77,7 +77,7 @@ pub(super) async fn read_inventory(
     let place = only.map(|name| format!("namespaces/{name}/")).unwrap_or_default();
     let mut found = Inventory::default();
     for kind in Kind::ALL {
-        let all = stored::list(session, kind, only).await?;
+        let all = read::workloads(session, kind, only).await?;
         found.workloads.extend(all.into_iter().map(|one| (kind, one)));
     }
     for (plural, into) in

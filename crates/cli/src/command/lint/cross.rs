@@ -7,10 +7,9 @@ use resources::Finding;
 use resources::progress::Share;
 use resources::rollout::{Rollout, StepPause, StepPlan, WorkloadRef, settings_of, to_stored};
 use serde_json::Value;
-use verbs::facts::kind;
-use verbs::facts::rollout::plan;
-use verbs::facts::workload::replicas;
-use verbs::view::plan::targets;
+use view::kind;
+use view::plan::{plan, targets};
+use view::workload::replicas;
 
 use super::kind::workload_kind;
 use super::{budgets, fields};

@@ -9,7 +9,7 @@ use resources::rollout::names::CANARY_DEPLOYMENT;
 use resources::rollout::{Rollout, to_stored, traffic};
 use serde::Deserialize;
 use serde_json::Value;
-use verbs::facts::workload::replicas;
+use view::workload::replicas;
 
 use super::budgets;
 use super::cross::{namespace, workload_of};

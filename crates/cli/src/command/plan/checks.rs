@@ -6,8 +6,8 @@ use resources::checks::{CHECK_ANNOTATION, KIND, RolloutCheck};
 use resources::progress::Share;
 use serde::Serialize;
 use serde_json::Value;
-use verbs::view::plan::StepView;
 use verbs::{Session, resource};
+use view::plan::StepView;
 
 use crate::show;
 use crate::show::paint::{Paint, Tone};

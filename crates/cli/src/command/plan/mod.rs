@@ -91,7 +91,7 @@ async fn of_name(flags: &PlanArgs, name: &RolloutName, out: &mut Out) -> Command
         Front::Rollout => {
             let facts = RolloutFacts::fetch(&session, found.raw.clone()).await?;
             let workload = facts.workload.as_ref().map(|workload| &workload.raw);
-            let state = verbs::state::RolloutState::of(&facts.rollout, workload);
+            let state = view::state::RolloutState::of(&facts.rollout, workload);
             let source = steps::ReplicaSource {
                 workload,
                 replicas: flags.replicas,

@@ -12,7 +12,7 @@ use resources::rollout::StepPlan;
 use resources::rollout::names::DEPLOYMENT_STRATEGY;
 use resources::update_rules::UpdateRules;
 use serde_json::Value;
-use verbs::view;
+use verbs::detail;
 
 /// Order and bounds of a style that runs up to `most` new Pods beside all old ones; `None` for batches.
 pub(super) fn beside(style: Style, replicas: u32, most: u32) -> Option<(String, String)> {
@@ -33,7 +33,7 @@ pub(super) fn order(
     rules: &UpdateRules,
     labels: &[BTreeMap<String, String>],
 ) -> String {
-    match view::rules::order(rules, labels) {
+    match detail::rules::order(rules, labels) {
         Some(words) => format!("{words}; within that, Pods that stay unready first"),
         None => own_order(kind).to_owned(),
     }
@@ -123,7 +123,7 @@ pub(super) fn bounds(
             )
         }
         Some(Kind::StatefulSet) => {
-            match view::rules::pace(rules, workload, replicas, !budget.is_empty()) {
+            match detail::rules::pace(rules, workload, replicas, !budget.is_empty()) {
                 Some(pace) if budget.is_empty() => pace,
                 Some(pace) => format!("{budget}; {pace}"),
                 None if budget.is_empty() => String::new(),

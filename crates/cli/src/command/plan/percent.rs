@@ -17,9 +17,10 @@ use futures::future::join_all;
 use resources::statefulset_rollout::{Desired, drift, immutable_changes};
 use serde::Serialize;
 use serde_json::{Value, json};
+use verbs::detail::rules::RulesView;
+use verbs::facts::StatefulsetRolloutFacts;
 use verbs::facts::workload::WorkloadFacts;
-use verbs::facts::{StatefulsetRolloutFacts, require_namespace};
-use verbs::view::rules::RulesView;
+use verbs::read::require_namespace;
 use verbs::{Session, resource};
 
 use super::checks::PlannedChecks;

@@ -14,12 +14,12 @@ use resources::update_rules::UpdateRules;
 use serde::Serialize;
 use serde_json::Value;
 use verbs::Session;
-use verbs::facts::rollout::plan;
-use verbs::facts::workload::replicas;
-use verbs::facts::{decoded, kind};
-use verbs::state::RolloutState;
-use verbs::view::plan::{StepView, WorkloadSize, steps, with_traffic};
-use verbs::view::traffic::objects;
+use verbs::read::decoded;
+use view::kind;
+use view::plan::{StepView, WorkloadSize, plan, steps, with_traffic};
+use view::state::RolloutState;
+use view::traffic::objects;
+use view::workload::replicas;
 
 use super::checks::{PlannedChecks, shape};
 use super::group::PlannedGroup;
@@ -182,7 +182,7 @@ pub(super) fn planned(
     }
     // The annotations choose among Pods that are not known here.
     let by_ordinal =
-        kind == Some(Kind::StatefulSet) && verbs::view::rules::order(&rules, &[]).is_none();
+        kind == Some(Kind::StatefulSet) && verbs::detail::rules::order(&rules, &[]).is_none();
     let is_routed = matches!(routing, Ok(Some(_)));
     Ok(StepsPlan {
         shapes: views.iter().map(|it| shape(it, asked.style, replicas, is_routed)).collect(),
@@ -249,7 +249,7 @@ fn which(
 
 fn end(plan: &StepPlan, replicas: u32, kind: Option<Kind>) -> String {
     let last = plan.steps.len() - 1;
-    let all = verbs::view::plan::targets(plan, kind, replicas).last() == Some(&replicas);
+    let all = view::plan::targets(plan, kind, replicas).last() == Some(&replicas);
     let pause = if plan.is_end(last) { ", without a pause" } else { " and its pause" };
     match (plan.is_end(last), all) {
         _ if plan.style == Style::Canary => {
@@ -262,7 +262,7 @@ fn end(plan: &StepPlan, replicas: u32, kind: Option<Kind>) -> String {
         }
         (true, _) | (false, true) => format!("after the last step{pause}"),
         (false, false) => {
-            let rest = replicas - verbs::view::plan::targets(plan, kind, replicas)[last];
+            let rest = replicas - view::plan::targets(plan, kind, replicas)[last];
             format!(
                 "after the last step and its pause, when the other {rest} Pods are updated at once"
             )

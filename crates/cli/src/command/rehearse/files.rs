@@ -90,6 +90,6 @@ fn manifests(file: &str, text: &str, namespace: &str) -> Vec<Manifest> {
 
 /// The `podManagementPolicy` that a launch has to keep, if the service is a StatefulSet.
 pub(super) async fn live_policy(session: &Session, service: &str) -> Option<String> {
-    let found = verbs::facts::stored::find(session, Kind::StatefulSet, &session.namespace, service);
+    let found = verbs::read::workload(session, Kind::StatefulSet, &session.namespace, service);
     found.await.ok()??["spec"]["podManagementPolicy"].as_str().map(str::to_owned)
 }

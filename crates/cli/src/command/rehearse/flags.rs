@@ -18,7 +18,7 @@ pub(super) struct Scenario {
     start_up: Option<Duration>,
 
     /// How much shorter or longer a start-up may be; by default 10%, or 0 for the live Pods' times
-    #[arg(long, value_name = "PERCENT", value_parser = verbs::wait::percent)]
+    #[arg(long, value_name = "PERCENT", value_parser = view::wait::percent)]
     jitter: Option<Percent>,
 
     /// How long a Pod takes to stop
@@ -107,7 +107,7 @@ fn pods(text: &str) -> Result<IntOrPercent, String> {
     let share = |it: Percent| IntOrPercent::Percent(it.get().into());
     let read = match text {
         "all" => Some(share(Percent::ALL)),
-        _ if text.ends_with('%') => verbs::wait::percent(text).ok().map(share),
+        _ if text.ends_with('%') => view::wait::percent(text).ok().map(share),
         _ => text.parse().ok().map(IntOrPercent::Int),
     };
     read.ok_or_else(|| "a number of Pods, a whole percentage up to 100%, or all".to_owned())

@@ -1,19 +1,19 @@
 //! `sluice demo batches`: a Deployment of twenty Pods through 1, 50 % and 100 %, with an approval between.
 
-mod view;
+mod picture;
 
 use cluster::{Clock, Front};
 use resources::rollout::names::IN_PROGRESSING;
 use serde_json::{Value, json};
 use verbs::change::RolloutVerb;
+use verbs::detail::rollout::RolloutView;
+use verbs::detail::workload::PodView;
 use verbs::facts::rollout::RolloutFacts;
 use verbs::find::find;
 use verbs::name::{NamedKind, RolloutName};
 use verbs::observe::Observation;
-use verbs::view::steps::RolloutView;
-use verbs::view::workload::PodView;
-use verbs::wait::{Goal, WaitState};
 use verbs::{Session, resource};
+use view::wait::{Goal, WaitState};
 
 use super::printer::DemoPrinter;
 use super::setup::wait_for_webhook;

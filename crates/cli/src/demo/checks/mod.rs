@@ -5,9 +5,9 @@ pub(crate) mod metrics;
 use cluster::Clock;
 use engine::analysis::Verdict;
 use verbs::Session;
-use verbs::view::check::CheckView;
-use verbs::view::steps::RolloutView;
-use verbs::wait::{Goal, WaitState};
+use verbs::detail::rollout::RolloutView;
+use view::check::CheckView;
+use view::wait::{Goal, WaitState};
 
 use self::metrics::SLUGGISH;
 use super::batches::{self, NAME};

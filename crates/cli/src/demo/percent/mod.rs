@@ -1,15 +1,15 @@
 //! `sluice demo percent`: a StatefulsetRollout to 25 and to 100 percent, each step watched until it is done.
 
-mod view;
+mod picture;
 
 use cluster::{Clock, Front};
 use serde_json::{Value, json};
+use verbs::detail::statefulset_rollout::StatefulsetRolloutView;
 use verbs::facts::StatefulsetRolloutFacts;
 use verbs::find::find;
 use verbs::name::{NamedKind, RolloutName};
-use verbs::view::percent::StatefulsetRolloutView;
-use verbs::wait::{Goal, check_goals};
 use verbs::{Session, VerbError, resource};
+use view::wait::{Goal, check_goals};
 
 use super::printer::DemoPrinter;
 use crate::exit::{CommandResult, Exit, Failure};

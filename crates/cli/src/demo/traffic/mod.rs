@@ -7,8 +7,8 @@ use std::cell::Cell;
 use cluster::Clock;
 use verbs::Session;
 use verbs::change::RolloutVerb;
-use verbs::view::steps::RolloutView;
-use verbs::wait::Goal;
+use verbs::detail::rollout::RolloutView;
+use view::wait::Goal;
 
 use self::proxy::{Answers, BURST};
 use super::batches::{self, IMAGE, NAME};

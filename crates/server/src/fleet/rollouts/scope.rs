@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use cluster::Kind;
 use cluster::watch::WatchUpdate;
-use release::model::{Activity, Moment, RolloutKind};
+use release::model::{Moment, RolloutKind};
+use view::Activity;
 
 use super::seen::{Content, Seen, SeenRollout};
 use super::{Feed, Scope};

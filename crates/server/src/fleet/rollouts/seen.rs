@@ -4,17 +4,15 @@ use bedrock::{IDENTITY_ANNOTATION, SERVICE_LABEL};
 use cluster::Kind;
 use cluster::watch::Watched;
 use release::figure::grouped;
-use release::model::{Activity, Moment};
+use release::model::Moment;
 use resources::rollout::Rollout;
 use resources::slack::RELEASE_URL;
 use resources::statefulset_rollout::StatefulsetRollout;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use verbs::activity::RolloutActivity;
-use verbs::facts::kind;
-use verbs::list::{ListedRollout, essentials};
-use verbs::state::RolloutState;
-use verbs::view::RolloutSummary;
+use view::state::RolloutState;
+use view::workload::essentials;
+use view::{Activity, ListedRollout, Summary, kind};
 
 /// An object, trimmed while it is decoded.
 #[derive(Clone, Deserialize)]

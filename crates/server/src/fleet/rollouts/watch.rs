@@ -11,7 +11,7 @@ use release::decide::operator::absence;
 use release::model::Moment;
 use tokio::sync::watch::Receiver;
 use tracing::Instrument;
-use verbs::warning::OperatorLeases;
+use verbs::operator::OperatorLeases;
 
 use super::{ClusterRollouts, Feed, Scope, Seen};
 use crate::fleet::link::Task;

@@ -2,9 +2,10 @@
 
 use askama::Template;
 use axum::response::{Redirect, Response};
-use release::model::{RolloutAction, RolloutDetail, RolloutKey, RolloutOffer, RolloutRequest};
+use release::model::{RolloutDetail, RolloutKey, RolloutOffer, RolloutRequest};
 use release::{Call, ErrorCode};
 use serde::Deserialize;
+use view::RolloutAction;
 
 use super::text::DetailText;
 use crate::Problem;

@@ -3,10 +3,9 @@
 use askama::Template;
 use axum::response::Response;
 use engine::reason::Reason;
-use release::model::{
-    Activity, RolloutAction, RolloutDetail, RolloutKey, RolloutKind, RolloutOffer, RolloutStep,
-};
-use verbs::warning::PODS_STRANDED;
+use release::model::{RolloutDetail, RolloutKey, RolloutKind, RolloutOffer, RolloutStep};
+use view::warning::PODS_STRANDED;
+use view::{Activity, RolloutAction};
 
 use super::text::DetailText;
 use crate::Problem;

@@ -2,7 +2,8 @@
 
 use askama::Template;
 use axum::response::Response;
-use release::model::{Activity, RolloutList, RolloutQuery, RolloutRow};
+use release::model::{RolloutList, RolloutQuery, RolloutRow};
+use view::Activity;
 
 use crate::Problem;
 use crate::http::Filters;

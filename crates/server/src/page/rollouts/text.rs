@@ -1,8 +1,7 @@
 //! How the screens write and draw a rollout.
 
-use release::model::{
-    Activity, RolloutAction, RolloutDetail, RolloutKind, RolloutOffer, RolloutRow,
-};
+use release::model::{RolloutDetail, RolloutKind, RolloutOffer, RolloutRow};
+use view::{Activity, RolloutAction};
 
 use crate::page::prelude::*;
 use crate::page::text::Figure;

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use release::ErrorCode::{InvalidRequest, RolloutChanged};
-use release::model::Activity::{Approval, Idle, Paused, Stuck};
-use release::model::RolloutAction::{Approve, Pause, Resume, Retry, Rollback};
 use release::model::RolloutOffer;
 use serde_json::json;
 use tokio::sync::Barrier;
+use view::Activity::{Approval, Idle, Paused, Stuck};
+use view::RolloutAction::{Approve, Pause, Resume, Retry, Rollback};
 
 use super::{App, actions, offer, rows, watch};
 use crate::harness::{Interference, TestCluster, eventually, is_write};

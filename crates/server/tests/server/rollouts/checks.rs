@@ -1,12 +1,12 @@
 //! A rollout's checks, and the buttons that answer their failure.
 
 use release::ErrorCode::{NoteRequired, RolloutChanged};
-use release::model::RolloutAction::{Retry, SkipChecks};
 use release::model::{CheckVerdict, RolloutDetail, RolloutRequest};
 use resources::checks::CHECK_ANNOTATION;
 use resources::step_check::NOTE_ANNOTATION;
 use serde_json::json;
 use server::Rollouts;
+use view::RolloutAction::{Retry, SkipChecks};
 
 use super::{App, actions, offer};
 use crate::harness::{Rig, call, caller, eventually};

@@ -6,11 +6,12 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use cluster::{Clock, Kind};
 use futures::future::join_all;
 use release::ErrorCode;
-use release::model::Activity::{Approval, Idle, Stuck, Unready};
-use release::model::{GapKind, RolloutAction, RolloutKey, RolloutQuery, RolloutRequest};
+use release::model::{GapKind, RolloutKey, RolloutQuery, RolloutRequest};
 use release::settings::ClusterSettings;
 use serde_json::{Value, json};
 use verbs::Session;
+use view::Activity::{Approval, Idle, Stuck, Unready};
+use view::RolloutAction;
 
 use super::{App, offer, rows, watch};
 use crate::harness::{Rig, TestCluster, call, caller, edited, eventually, request};

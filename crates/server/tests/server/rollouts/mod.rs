@@ -11,8 +11,8 @@ use std::time::Duration;
 
 use cluster::{Clock, Kind};
 use release::model::{
-    Activity, RolloutAction, RolloutDetail, RolloutKey, RolloutKind, RolloutOffer, RolloutOutcome,
-    RolloutQuery, RolloutRequest, RolloutRow,
+    RolloutDetail, RolloutKey, RolloutKind, RolloutOffer, RolloutOutcome, RolloutQuery,
+    RolloutRequest, RolloutRow,
 };
 use release::settings::ReleaseTimings;
 use release::{ErrorCode, Refusal};
@@ -20,6 +20,7 @@ use serde_json::{Value, json};
 use server::{Rollouts, WatchedCluster};
 use simulation::send;
 use verbs::commands::Commands;
+use view::{Activity, RolloutAction};
 
 use crate::harness::{TestCluster, caller, eventually};
 

@@ -7,10 +7,10 @@ use axum::extract::Request;
 use cluster::Kind;
 use http::{Method, StatusCode};
 use release::ErrorCode;
-use release::model::Activity::{Approval, Idle, Stuck};
-use release::model::RolloutAction::{Approve, Pause, Rollback};
 use release::model::{GapKind, PodQuery, RolloutQuery};
 use serde_json::{Value, json};
+use view::Activity::{Approval, Idle, Stuck};
+use view::RolloutAction::{Approve, Pause, Rollback};
 
 use super::{App, offer, watch};
 use crate::harness::{Interference, Rig, TestCluster, caller, eventually, is_review};

@@ -1,9 +1,9 @@
 //! A Pod's Events and log.
 
 use release::ErrorCode::{InvalidRequest, NotFound};
-use release::model::Activity::Stuck;
 use release::model::PodQuery;
 use serde_json::json;
+use view::Activity::Stuck;
 
 use super::{App, actions, watch};
 use crate::harness::{Rig, TestCluster, caller, eventually, request};

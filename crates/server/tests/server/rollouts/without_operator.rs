@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
-use release::model::Activity::Approval;
 use release::model::ReasonCode::{NoOperator, PhaseReached, RolledBack, Succeeded};
 use release::model::ReleaseVerb;
-use release::model::RolloutAction::Rollback;
 use serde_json::{Value, json};
 use simulation::Operator;
+use view::Activity::Approval;
+use view::RolloutAction::Rollback;
 
 use super::permissions::{FOR_RELEASES, FOR_ROLLOUTS, grant, rules};
 use super::{App, offer, watch};

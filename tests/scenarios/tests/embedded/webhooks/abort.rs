@@ -9,7 +9,7 @@ use simulation::{Harness, in_virtual_time, send};
 use tokio::time::sleep;
 use verbs::VerbError;
 use verbs::change::RolloutVerb;
-use verbs::wait::{Goal, WaitState};
+use view::wait::{Goal, WaitState};
 
 use super::stage::{MARK, NAMESPACE, Stage, image, path, rollout, rollouts};
 use super::user::User;

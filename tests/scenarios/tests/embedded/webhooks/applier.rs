@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use simulation::{Harness, Operator, in_virtual_time, send};
 use tokio::time::sleep;
 use verbs::change::RolloutVerb;
-use verbs::wait::Goal;
+use view::wait::Goal;
 
 use super::abort::annotations_beside_rejection;
 use super::stage::NAMESPACE;

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use simulation::in_virtual_time;
 use tokio::time::sleep;
 use verbs::change::RolloutVerb;
-use verbs::wait::Goal;
+use view::wait::Goal;
 
 use super::abort::{kill_operator, recover};
 use super::stage::{CONTROL, MARK, Stage, path, rollout, rollouts};

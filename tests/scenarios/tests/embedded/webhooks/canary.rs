@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use simulation::in_virtual_time;
 use tokio::time::sleep;
 use verbs::change::RolloutVerb;
-use verbs::wait::Goal;
+use view::wait::Goal;
 
 use super::abort::{kill_operator, recover, remove_webhooks};
 use super::stage::{NAMESPACE, Stage, path, rollout, rollouts};

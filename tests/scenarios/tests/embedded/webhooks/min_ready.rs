@@ -10,7 +10,7 @@ use scenarios::{Env, Outcome};
 use serde_json::json;
 use simulation::{Harness, Operator, in_virtual_time, send, wait_for};
 use verbs::change::RolloutVerb;
-use verbs::wait::Goal;
+use view::wait::Goal;
 
 use super::stage::{NAMESPACE, rollout};
 use super::user::User;

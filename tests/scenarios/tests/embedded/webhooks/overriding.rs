@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use simulation::services::integrations;
 use simulation::{Harness, Operator, in_virtual_time, send, wait_for};
 use verbs::change::RolloutVerb;
-use verbs::wait::{Goal, WaitState};
+use view::wait::{Goal, WaitState};
 
 use super::stage::{image, rollout};
 use super::user::User;

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use simulation::in_virtual_time;
 use tokio::time::{Duration, sleep};
 use verbs::change::RolloutVerb;
-use verbs::wait::Goal;
+use view::wait::Goal;
 
 use super::stage::{Stage, rollout, rollouts};
 use super::user::User;

@@ -8,8 +8,8 @@ use scenarios::kinds;
 use serde_json::Value;
 use simulation::in_virtual_time;
 use verbs::change::RolloutVerb;
-use verbs::wait::Goal;
 use verbs::{RefusalReason, VerbError};
+use view::wait::Goal;
 
 use super::stage::{NAMESPACE, Stage};
 use super::user::User;

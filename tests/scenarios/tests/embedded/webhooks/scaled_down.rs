@@ -4,7 +4,7 @@ use scenarios::env::{DEPLOYMENTS, SETS};
 use serde_json::{Value, json};
 use simulation::in_virtual_time;
 use verbs::change::RolloutVerb;
-use verbs::wait::{Goal, WaitState};
+use view::wait::{Goal, WaitState};
 
 use super::stage::{Stage, more, path, rollouts};
 use super::user::User;

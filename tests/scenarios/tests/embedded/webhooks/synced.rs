@@ -12,7 +12,7 @@ use serde_json::json;
 use simulation::{Harness, Operator, in_virtual_time};
 use tokio::time::sleep;
 use verbs::change::RolloutVerb;
-use verbs::wait::{Goal, WaitState};
+use view::wait::{Goal, WaitState};
 
 use super::abort::remove_webhooks;
 use super::user::User;

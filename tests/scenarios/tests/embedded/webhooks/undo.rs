@@ -5,8 +5,8 @@ use scenarios::kinds;
 use serde_json::json;
 use simulation::in_virtual_time;
 use verbs::change::RolloutVerb;
-use verbs::wait::Goal;
 use verbs::{RefusalReason, VerbError};
+use view::wait::Goal;
 
 use super::stage::{Stage, image};
 use super::user::User;

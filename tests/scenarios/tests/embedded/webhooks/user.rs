@@ -9,8 +9,8 @@ use verbs::change::undo::{UndoOptions, UndoResult, undo};
 use verbs::change::{RolloutVerb, VerbResult, apply};
 use verbs::name::RolloutName;
 use verbs::observe::Observation;
-use verbs::wait::{Goal, WaitState};
 use verbs::{Session, VerbError};
+use view::wait::{Goal, WaitState};
 
 use super::stage::{NAMESPACE, image, path};
 

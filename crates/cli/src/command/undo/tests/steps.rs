@@ -109,7 +109,7 @@ async fn check(kind: &str) {
         let after = session.get(&workload, "web").await.unwrap();
         assert_eq!(after["spec"]["template"], before["spec"]["template"], "{kind}");
         // As a whole `kubectl kruise` would take it away from a Deployment.
-        assert!(verbs::facts::workload::is_marked(&after), "{kind}");
+        assert!(view::workload::is_marked(&after), "{kind}");
         templates.push(after["spec"].clone());
     }
     assert_eq!(templates[0], templates[1], "{kind}");

@@ -12,19 +12,21 @@ use resources::rollout::Rollout;
 use resources::statefulset_rollout::pod_version;
 use serde::Serialize;
 use serde_json::Value;
+use view::blocked::Blocked;
+use view::check::CheckView;
+use view::plan::{StepView, WorkloadSize, plan, steps, targets, with_traffic};
+use view::state::kept_after_rollback;
+use view::state::{RolloutState, held};
+use view::warning::Warning;
+use view::workload::replicas;
+use view::{kind, traffic};
 
-use super::check::CheckView;
-use super::plan::{StepView, WorkloadSize, steps, targets, with_traffic};
-use super::rules::RulesView;
-use super::workload::{BudgetView, RevisionView, budgets, revisions};
-use super::{Blocked, generations, serialize_name, traffic};
+use crate::detail::rules::RulesView;
+use crate::detail::workload::{BudgetView, RevisionView, budgets, revisions};
+use crate::detail::{generations, serialize_name};
 use crate::diagnosis::Diagnosis;
-use crate::facts::kind;
-use crate::facts::rollout::{RolloutFacts, plan};
-use crate::facts::workload::replicas;
-use crate::group;
-use crate::state::{RolloutState, held};
-use crate::warning::{self, Warning};
+use crate::facts::rollout::RolloutFacts;
+use crate::{group, operator};
 
 /// The summary of a Rollout.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -157,7 +159,7 @@ impl StepsSummary {
         let awaits_traffic = awaited.is_some();
         let waits_for = if let Some(traffic) = awaited {
             traffic
-        } else if let Some(group) = group::kept_after_rollback(&status)
+        } else if let Some(group) = kept_after_rollback(&status)
             && state == RolloutState::Healthy
         {
             format!(
@@ -229,7 +231,7 @@ impl StepsSummary {
 
     /// Replaces what the stale status says by what the workload shows.
     fn after_abort(mut self, workload: Option<&Value>) -> Self {
-        if crate::wait::steps::is_done(workload, &self) {
+        if view::wait::rollout::is_done(workload, &self) {
             self.waits_for = "nothing: every Pod is back at the stable revision".to_owned();
         }
         let message =
@@ -322,37 +324,6 @@ fn waits_for(state: &RolloutState, batch: Option<&BatchDetails>, held: Option<Re
     match why {
         Some(why) => format!("{}: {why}", state.waits_for()),
         None => state.waits_for(),
-    }
-}
-
-/// The Pod counts in a workload's status.
-pub(super) struct ReplicaCounts {
-    replicas: u32,
-    updated: i64,
-    pub(super) ready: i64,
-    /// Its own controller has seen its template.
-    seen: bool,
-    generation: i64,
-}
-
-impl ReplicaCounts {
-    pub(super) fn of(kind: Option<Kind>, workload: Option<&Value>) -> Self {
-        let (Some(kind), Some(raw)) = (kind, workload) else {
-            return Self { replicas: 0, updated: 0, ready: 0, seen: true, generation: 0 };
-        };
-        let status = |field: &str| raw["status"][field].as_i64().unwrap_or(0);
-        let generation = raw["metadata"]["generation"].as_i64().unwrap_or(0);
-        let (updated, ready) = match kind.is_on_nodes() {
-            true => ("updatedNumberScheduled", "numberReady"),
-            false => ("updatedReplicas", "readyReplicas"),
-        };
-        Self {
-            replicas: replicas(kind, raw),
-            updated: status(updated),
-            ready: status(ready),
-            seen: status("observedGeneration") >= generation,
-            generation,
-        }
     }
 }
 

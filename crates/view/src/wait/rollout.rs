@@ -1,19 +1,15 @@
 //! Checks the goals of a Rollout or a standalone BatchRelease.
 
+use crate::blocked::{Blocked, name_of};
+use crate::plan::{plan, sizes};
+use crate::rejected::has_ended;
+use crate::state::RolloutState;
+use crate::wait::{Goal, WaitState};
+use crate::{Summary, kind, traffic};
 use engine::front::rollout::StepState;
 use resources::progress::RolloutProgress;
 use resources::rollout::Rollout;
 use serde_json::Value;
-
-use super::{Goal, WaitState};
-use crate::facts::kind;
-use crate::facts::rollout::plan;
-use crate::rejected::has_ended;
-use crate::state::RolloutState;
-use crate::view::batch::BatchSummary;
-use crate::view::plan::sizes;
-use crate::view::steps::StepsSummary;
-use crate::view::{Blocked, name_of, traffic};
 
 /// How a wait treats the unready Pods that a step tolerates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,16 +1,15 @@
 //! Reduces a Rollout's phase, conditions and step to one state.
 
+use crate::blocked::Blocked;
+use crate::plan::plan;
+use crate::rejected::has_ended;
+use crate::workload::is_marked;
 use cluster::workload::hand_back::is_aborted;
 use engine::front::rollout::{ConditionKind, Phase, Reason, StepState};
 use jiff::{SignedDuration, Timestamp};
 use resources::progress::{Condition, RolloutProgress};
 use resources::rollout::{Rollout, StepPause};
 use serde_json::Value;
-
-use crate::facts::rollout::plan;
-use crate::facts::workload::is_marked;
-use crate::rejected::has_ended;
-use crate::view::Blocked;
 
 /// The state of a Rollout. Numbers are steps, from 1.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -174,7 +173,7 @@ impl RolloutState {
 }
 
 /// The condition Blocked, if it is about the Pods of the current step.
-pub(crate) fn held(status: &RolloutProgress) -> Option<&Condition<ConditionKind>> {
+pub fn held(status: &RolloutProgress) -> Option<&Condition<ConditionKind>> {
     status.blocked().filter(|it| is_of_release(it))
 }
 
@@ -227,4 +226,11 @@ fn progressing(rollout: &Rollout, status: &RolloutProgress) -> RolloutState {
         Some(StepState::Completed) => RolloutState::Ending,
         _ => RolloutState::Updating(step),
     }
+}
+
+/// The group whose turn a Rollout keeps after its automatic rollback.
+pub fn kept_after_rollback(status: &RolloutProgress) -> Option<&str> {
+    let stalled = status.conditions.if_true(ConditionKind::Stalled)?;
+    let group = status.group.as_ref()?;
+    (stalled.known_reason() == Some(Reason::RolledBack)).then_some(&group.name)
 }

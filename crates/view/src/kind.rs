@@ -45,29 +45,3 @@ pub fn path_of(kind: Kind, object: &Value) -> String {
     let text = |field: &str| object["metadata"][field].as_str().unwrap_or_default();
     format!("{}/{}", source.collection(served, Some(text("namespace"))), text("name"))
 }
-
-#[cfg(test)]
-mod tests {
-
-    use super::*;
-
-    #[test]
-    fn what_is_shown_of_a_workload_is_an_argument_that_means_it() {
-        fn check(api_version: &str, kind: &str, expect: &str) {
-            let reference = WorkloadRef {
-                api_version: api_version.to_owned(),
-                kind: kind.to_owned(),
-                name: "web".to_owned(),
-            };
-            let shown = argument(&reference);
-            assert_eq!(shown, expect);
-            let named = crate::name::object(&shown).map(|named| named.to_string());
-            assert_eq!(named.ok(), of(&reference).map(|_| shown));
-        }
-        check("apps/v1", "StatefulSet", "statefulset/web");
-        check("apps.kruise.io/v1beta1", "StatefulSet", "statefulset.apps.kruise.io/web");
-        check("apps.kruise.io/v1alpha1", "DaemonSet", "daemonset.apps.kruise.io/web");
-        check("apps.kruise.io/v1alpha1", "CloneSet", "cloneset/web");
-        check("example.com/v1", "Boat", "boat/web");
-    }
-}

@@ -4,9 +4,9 @@ use fakeapi::FakeApi;
 use fakeapi::web::{deployment, rollout};
 use resources::update_rules::{MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST, UpdateRules};
 use serde_json::{Value, json};
+use verbs::detail::AnyView;
+use verbs::detail::rules::{order, pace};
 use verbs::find::find;
-use verbs::view::AnyView;
-use verbs::view::rules::{order, pace};
 
 #[tokio::test(start_paused = true)]
 async fn a_workload_scaled_down_to_one_pod_keeps_it_until_the_last_step() {

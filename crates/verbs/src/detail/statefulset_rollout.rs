@@ -12,14 +12,15 @@ use resources::progress::{Reported, StatefulsetRolloutProgress};
 use resources::rejection::RejectedStatus;
 use resources::statefulset_rollout::StatefulsetRollout;
 use serde::Serialize;
+use view::blocked::Blocked;
+use view::check::CheckView;
+use view::warning::Warning;
 
-use super::Blocked;
-use super::check::CheckView;
-use super::rules::RulesView;
-use super::workload::{BudgetView, PodView, RevisionView, budgets, ordinal, revisions};
+use crate::detail::rules::RulesView;
+use crate::detail::workload::{BudgetView, PodView, RevisionView, budgets, ordinal, revisions};
 use crate::diagnosis::Diagnosis;
 use crate::facts::StatefulsetRolloutFacts;
-use crate::warning::{self, Warning};
+use crate::operator;
 
 /// The summary of a StatefulsetRollout.
 #[derive(Clone, Debug, PartialEq, Serialize)]

@@ -7,14 +7,15 @@ use resources::progress::{BatchReleaseProgress, Reported};
 use resources::rollout::{BatchRelease, StepPlan};
 use serde::Serialize;
 use serde_json::Value;
+use view::blocked::name_of;
+use view::kind;
+use view::plan::{StepView, WorkloadSize, steps};
+use view::warning::Warning;
+use view::workload::replicas;
 
-use super::plan::{StepView, WorkloadSize, steps};
-use super::{name_of, serialize_name};
+use crate::detail::serialize_name;
 use crate::diagnosis::Diagnosis;
-use crate::facts::kind;
-use crate::facts::workload::replicas;
-use crate::warning;
-use crate::warning::Warning;
+use crate::operator;
 
 /// The summary of a standalone BatchRelease.
 #[derive(Clone, Debug, PartialEq, Serialize)]

@@ -4,16 +4,17 @@ pub mod steps;
 
 use std::str::FromStr;
 
-use engine::account::PodState;
+use crate::Summary;
+use crate::blocked::Blocked;
+use crate::check::CheckView;
 use engine::front::statefulset_rollout::{ConditionKind, Phase};
 use engine::quantity::Percent;
 use engine::reason::Reason;
+use engine::world::PodState;
 use resources::progress::StatefulsetRolloutProgress;
 use resources::statefulset_rollout::StatefulsetRollout;
 
-use crate::view::Blocked;
-use crate::view::check::CheckView;
-use crate::view::percent::{PercentSummary, counts};
+use crate::detail::statefulset_rollout::counts;
 
 /// A state to wait for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

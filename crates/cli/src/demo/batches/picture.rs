@@ -1,8 +1,8 @@
 //! Renders the Rollout demo.
 
-use verbs::state::RolloutState;
-use verbs::view::steps::RolloutView;
-use verbs::view::workload::{PodView, RevisionView};
+use verbs::detail::rollout::RolloutView;
+use verbs::detail::workload::{PodView, RevisionView};
+use view::state::RolloutState;
 
 use super::has_crash;
 use crate::demo::printer::DemoView;
@@ -63,7 +63,7 @@ fn state(view: &RolloutView, paint: Paint) -> String {
             return paint.text(Tone::Bad, &format!("✖ {step} goes no further"));
         }
         RolloutState::Updating(_) => format!("{step} waits for its Pods"),
-        _ => verbs::view::name_of(all.phase.as_ref()).to_string(),
+        _ => view::blocked::name_of(all.phase.as_ref()).to_string(),
     };
     paint.text(tone, &format!("{mark} {words}"))
 }

@@ -1,7 +1,7 @@
 //! Renders the StatefulsetRollout demo.
 
-use verbs::view::percent::StatefulsetRolloutView;
-use verbs::view::workload::RevisionView;
+use verbs::detail::statefulset_rollout::StatefulsetRolloutView;
+use verbs::detail::workload::RevisionView;
 
 use crate::demo::printer::DemoView;
 use crate::demo::text::{on_two_lines, pods_by_version, ready};

@@ -1,11 +1,10 @@
 //! A Rollout's traffic, in words.
 
+use crate::state::RolloutState;
 use engine::front::rollout::StepState;
 use engine::reason::Reason;
 use engine::traffic::Targets;
 use resources::progress::RolloutProgress;
-
-use crate::state::RolloutState;
 
 /// Whether the step waits for its share to be in effect. One without old or without new Pods does not.
 pub(crate) fn lacks_share(status: &RolloutProgress) -> bool {

@@ -1,15 +1,14 @@
 //! The steps of a release: their sizes in Pods, their pauses and their state.
 
+use crate::age::span;
+use crate::state::RolloutState;
 use cluster::Kind;
 use engine::front::Style;
 use engine::quantity::step_size;
-use resources::progress::BatchReleaseProgress;
-use resources::progress::Share;
+use resources::progress::{BatchReleaseProgress, Share};
+use resources::rollout::PlanError;
 use resources::rollout::{Rollout, StepPause, StepPlan};
 use serde::Serialize;
-
-use super::age::span;
-use crate::state::RolloutState;
 
 /// One step.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -148,4 +147,9 @@ fn step_state(state: &RolloutState, index: usize) -> String {
         std::cmp::Ordering::Equal => word.to_owned(),
         std::cmp::Ordering::Greater => String::new(),
     }
+}
+
+/// The steps, or why they cannot be followed.
+pub fn plan(rollout: &Rollout) -> Result<StepPlan, PlanError> {
+    StepPlan::of_rollout(&rollout.spec)
 }

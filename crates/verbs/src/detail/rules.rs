@@ -50,7 +50,7 @@ pub fn pace(rules: &UpdateRules, set: &Value, replicas: u32, has_budget: bool) -
                      must be created with podManagementPolicy Parallel";
         return Some(words.to_owned());
     }
-    let limit = engine::order::UpdateRules::from(rules).limit(replicas);
+    let limit = engine::inputs::UpdateRules::from(rules).limit(replicas);
     let Some((written, pods)) = rules.max_unavailable.zip(limit) else {
         return (!has_budget).then(|| {
             format!(
