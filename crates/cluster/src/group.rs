@@ -5,11 +5,11 @@
 
 use std::collections::BTreeSet;
 
-use engine::account::PodState;
 use engine::front::rollout::{self, ConditionKind, StepState};
 use engine::front::statefulset_rollout::{self, Phase};
-use engine::group::{Activity, Group, Member};
+use engine::group::{Group, Member};
 use engine::reason::Reason;
+use engine::world::{MemberActivity, PodState};
 use resources::rollout::Rollout;
 use resources::rollout::engine::rollout::engine_rollout_status;
 use resources::rollout::names::IN_PROGRESSING;
@@ -89,7 +89,7 @@ impl Stores {
         &self,
         seen: &Resource<T>,
         mover: Front,
-        activity: impl FnOnce(&Snapshot<'_>) -> Option<Activity>,
+        activity: impl FnOnce(&Snapshot<'_>) -> Option<MemberActivity>,
     ) -> Member {
         let snapshot = seen.workload.as_ref().and_then(|it| Snapshot::of(self, it));
         let workload = snapshot
@@ -101,7 +101,7 @@ impl Stores {
         let announced: BTreeSet<&String> = announced.into_iter().flatten().collect();
         Member {
             name: seen.meta.name.clone(),
-            activity: snapshot.as_ref().and_then(activity).unwrap_or(Activity::Idle),
+            activity: snapshot.as_ref().and_then(activity).unwrap_or(MemberActivity::Idle),
             replicas: workload.as_ref().map_or(0, |it| it.replicas),
             min_ready: workload.map(|it| it.min_ready).unwrap_or_default(),
             evicting: pods.iter().any(|pod| pod.is_up() && announced.contains(&pod.uid.0)),
@@ -110,7 +110,7 @@ impl Stores {
     }
 
     /// `None` if it is idle.
-    fn percent_activity(&self, seen: &Resource<StatefulsetRollout>) -> Option<Activity> {
+    fn percent_activity(&self, seen: &Resource<StatefulsetRollout>) -> Option<MemberActivity> {
         let status = engine_status(self.latest_status(seen)?);
         let (phase, update) = (status.phase?, &status.update_revision);
         let started =
@@ -121,16 +121,18 @@ impl Stores {
             status.pods.iter().any(|it| it.revision != *update && it.state != PodState::Missing);
         let moving = phase == Phase::InProgress && !unobserved;
         Some(match phase {
-            Phase::Failed => Activity::Failed,
-            _ if moving && old_pods && status.history.is_rollback(update) => Activity::RollingBack,
+            Phase::Failed => MemberActivity::Failed,
+            _ if moving && old_pods && status.history.is_rollback(update) => {
+                MemberActivity::RollingBack
+            }
             _ if status.condition(statefulset_rollout::ConditionKind::RolledBack).is_some() => {
-                Activity::Failed
+                MemberActivity::Failed
             }
             Phase::Done if !unobserved && (!unfinished || status.target_replicas == 0) => {
                 return None;
             }
             Phase::Paused if !unfinished && !old_pods => return None,
-            _ => Activity::Releasing {
+            _ => MemberActivity::Releasing {
                 started: started && unfinished,
                 waiting: matches!(phase, Phase::Done | Phase::Paused) && !unobserved,
             },
@@ -142,7 +144,7 @@ impl Stores {
         &self,
         seen: &Resource<Rollout>,
         workload: &Snapshot<'_>,
-    ) -> Option<Activity> {
+    ) -> Option<MemberActivity> {
         let rollout = seen.object.as_ref().ok().filter(|it| it.spec.disabled != Some(true))?;
         let written = self.written.rollouts.newer_than(&seen.meta).map(|it| &it.status);
         let status = engine_rollout_status(written.or(rollout.status.as_ref())?);
@@ -157,13 +159,13 @@ impl Stores {
             status.canary.as_ref().filter(|_| releasing && stage != Some(Reason::Initializing))
         else {
             let due = releasing || annotation(&workload.object, IN_PROGRESSING).is_some();
-            let due = due.then_some(Activity::Releasing { started: false, waiting: false });
-            return due.or(failed.then_some(Activity::Failed));
+            let due = due.then_some(MemberActivity::Releasing { started: false, waiting: false });
+            return due.or(failed.then_some(MemberActivity::Failed));
         };
         let waiting = stage == Some(Reason::Paused) || canary.state == StepState::StepPaused;
         let undoes = !waiting && status.history.is_rollback(&canary.canary_revision);
         if stage == Some(Reason::Cancelling) || undoes {
-            return Some(Activity::RollingBack);
+            return Some(MemberActivity::RollingBack);
         }
         // Under OnDelete an updated Pod may have leaked.
         let leaks = workload.spec()["updateStrategy"]["type"] == "OnDelete";
@@ -173,7 +175,11 @@ impl Stores {
             }
             None => canary.finalising.is_some(),
         };
-        Some(if failed { Activity::Failed } else { Activity::Releasing { started, waiting } })
+        Some(if failed {
+            MemberActivity::Failed
+        } else {
+            MemberActivity::Releasing { started, waiting }
+        })
     }
 }
 

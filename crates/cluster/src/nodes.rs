@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use engine::order::NodeAccess;
+use engine::inputs::NodeAccess;
 use engine::world::NodeState;
 use futures::FutureExt;
 use futures::future::BoxFuture;
@@ -119,7 +119,7 @@ impl Caches {
 
     /// The warning for a change of a DaemonSet's Pod template that steps cannot hold.
     pub fn unheld_change(&self, old: &Value, new: &Value) -> Option<String> {
-        scheduling::unheld_change(old, new, self.lock().nodes.all().map(Vec::from_iter))
+        scheduling::unheld_change(old, new, self.lock().nodes.all().map(Vec::from_iter), false)
     }
 
     /// Starts with a new list after each refusal: a watch that is merely open again may yet be refused.

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use engine::group::Group;
-use engine::order::{self, DomainRecord, NodeAccess, Placement};
+use engine::inputs::{self, DomainRecord, NodeAccess, Placement};
 use engine::world::{NodeState, Uid};
 use resources::rollout::BatchReleaseStatus;
 use resources::update_rules::{InvalidRule, UpdateRules};
@@ -101,9 +101,9 @@ impl Caches {
 }
 
 /// The rules for the engine.
-pub(crate) fn engine_rules(rules: Option<&ReadRules>) -> order::UpdateRules {
-    let Some((rules, invalid)) = rules else { return order::UpdateRules::default() };
-    order::UpdateRules { invalid: invalid.first().map(ToString::to_string), ..rules.into() }
+pub(crate) fn engine_rules(rules: Option<&ReadRules>) -> inputs::UpdateRules {
+    let Some((rules, invalid)) = rules else { return inputs::UpdateRules::default() };
+    inputs::UpdateRules { invalid: invalid.first().map(ToString::to_string), ..rules.into() }
 }
 
 impl Stores {

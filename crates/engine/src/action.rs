@@ -4,7 +4,7 @@ use crate::world::{Strategy, Uid};
 
 /// One typed batch of writes.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Action {
+pub enum PodAction {
     /// Server-side apply of the StatefulSet that is asked for, with this update strategy in the
     /// same write; creates it if it isn't there.
     Apply {
@@ -46,7 +46,7 @@ pub enum Action {
     },
 }
 
-impl Action {
+impl PodAction {
     /// One word for logs and metrics.
     pub fn name(&self) -> &'static str {
         match self {

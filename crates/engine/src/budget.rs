@@ -2,15 +2,16 @@
 
 use jiff::Timestamp;
 
-use crate::account::{Account, PodState, Slot};
+use crate::account::{Account, Slot};
 use crate::discovery;
-use crate::explain::{Cause, Explain, Hold, ObjectName, Pacing, PodProblem, Remedy};
+use crate::explain::{Cause, Explain, Hold, StrandedPods};
 use crate::inputs::{Facts, Inputs};
-use crate::mover::Mover;
 use crate::quantity::IntOrPercent;
-use crate::stranded::StrandedPods;
+use crate::remedy::{Pacing, Remedy};
 use crate::traits::ReplacementOrder;
-use crate::world::{Budget, BudgetLimit, Outcome, Pod, PodManagement, PodPhase};
+use crate::world::{
+    Budget, BudgetLimit, ObjectName, Outcome, Pod, PodManagement, PodPhase, PodState,
+};
 
 /// How many ready Pods may be disrupted.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -84,7 +85,7 @@ fn lower(account: &Account<'_>) -> Option<Hold> {
 pub(crate) fn lower_pod(account: &Account<'_>, slot: &Slot<'_>) -> Hold {
     let pod = ObjectName::new("Pod", &account.workload.namespace, &slot.name);
     let (awaited, replicas) = (account.awaited(), account.replicas());
-    Cause::LowerPod { awaited, replicas, pod: PodProblem::of_slot(slot) }
+    Cause::LowerPod { awaited, replicas, pod: slot.problem() }
         .about(pod)
         .since(slot.pod.and_then(|pod| pod.unready_since))
         .remedy((!slot.ready()).then_some(Remedy::FixPod))
@@ -107,7 +108,7 @@ pub(crate) fn broken_update(inputs: &Inputs<'_>, account: &Account<'_>) -> Optio
 
 /// The Pods that use up a limit on Pods in flight. Unready old ones do where Sluice can replace them first.
 fn in_flight(inputs: &Inputs<'_>, account: &Account<'_>) -> u32 {
-    let chooses = Mover::of(inputs) == Mover::Evict;
+    let chooses = inputs.chooses_pods();
     account.count(|slot| slot.awaited() || slot.stranded || (chooses && !slot.ready()))
 }
 
@@ -138,7 +139,7 @@ fn at_most_down(room: &mut Allowance, most: u32, account: &Account<'_>) {
         let old = account.slots.iter().filter(|slot| slot.state == PodState::OldUnready);
         room.hold = Some(match old.min_by_key(|slot| slot.ready()) {
             Some(slot) if account.awaited() + account.stranded() == 0 => {
-                Cause::LimitReached { most, down, pod: PodProblem::of_slot(slot) }
+                Cause::LimitReached { most, down, pod: slot.problem() }
                     .about(account.workload.clone())
                     .since(slot.pod.and_then(|pod| pod.unready_since))
                     .with_remedy()
@@ -264,7 +265,7 @@ pub(crate) fn waiting_for_controller(
 
     let unready = account.slots.iter().find(|slot| slot.movable() && !slot.open && !slot.ready());
     let unready = unready.filter(|_| inputs.facts.traits.first != ReplacementOrder::Unready);
-    Cause::ControllersTurn { opened, unavailable: unready.map(PodProblem::of_slot) }
+    Cause::ControllersTurn { opened, unavailable: unready.map(Slot::problem) }
         .about(inputs.facts.object())
         .since(unready.and_then(|slot| slot.pod?.unready_since))
         .remedy(unready.map(|_| Remedy::FixPodOrRaiseMaxUnavailable))

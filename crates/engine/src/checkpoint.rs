@@ -1,10 +1,7 @@
 //! The part of a status that safety rests on. A restore from a backup drops statuses, so it is also kept in an
 //! annotation, and read from there by a rollout that has no status.
 
-use jiff::Timestamp;
-
-use crate::analysis::Reason;
-use crate::checks::{CheckStatus, Past};
+use crate::checks::{CheckStatus, CheckedStep, Past};
 use crate::history::ReleaseHistory;
 
 /// What a rollout needs to go on after it has lost its status.
@@ -20,23 +17,6 @@ pub struct Checkpoint {
     pub last_checked: Option<Past>,
     /// Whether the release before `release` was rolled back or superseded.
     pub follows_rejection: bool,
-}
-
-/// Where the checks of a release stand.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct CheckedStep {
-    /// The RolloutCheck.
-    pub name: String,
-    /// The revision that is released.
-    pub revision: String,
-    /// The step's index or percent.
-    pub step: u32,
-    /// Until when only the stable version ran. A later time would make a regression look usual.
-    pub started_at: Timestamp,
-    /// When a failure of this revision was last cleared.
-    pub retried_at: Option<Timestamp>,
-    /// Why the step has failed, if it has.
-    pub failure: Option<Reason>,
 }
 
 /// Where a Rollout's release stands.

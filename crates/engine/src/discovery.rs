@@ -1,27 +1,10 @@
 //! The gate of service discovery: which Pods it keeps from counting, and when it holds the whole rollout.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
-use crate::account::PodRow;
-use crate::explain::{Cause, Explain, Hold};
+use crate::explain::{Cause, Explain, Hold, NotPassing};
 use crate::inputs::Inputs;
-use crate::world::{Discovery, Listing, Pod, ServiceCheck};
-
-/// Why a service does not list a Pod as passing.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NotPassing {
-    service: String,
-    /// `None` if the Pod has no instance.
-    check: Option<String>,
-}
-
-impl fmt::Display for NotPassing {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let check = self.check.as_deref().unwrap_or("not registered");
-        write!(f, "{check} in service {}", self.service)
-    }
-}
+use crate::world::{Discovery, Listing, Pod, PodRow, ServiceCheck};
 
 /// Whether every service that gates the rollout lists the Pod as passing; `None` if none gates it.
 ///

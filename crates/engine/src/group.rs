@@ -4,8 +4,8 @@
 
 use jiff::{SignedDuration, Timestamp};
 
-use crate::explain::{Cause, Explain, Hold, ObjectName, PodProblem};
-use crate::world::Pod;
+use crate::explain::{Cause, Explain, Hold, PodProblem};
+use crate::world::{MemberActivity, ObjectName, Pod};
 
 /// The rollouts of a namespace with the same `sluice.dev/group`, as one of them sees them.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,7 +24,7 @@ pub struct Member {
     /// The rollout's name.
     pub name: String,
     /// What its status says.
-    pub activity: Activity,
+    pub activity: MemberActivity,
     /// How many Pods its workload ought to have.
     pub replicas: u32,
     /// Those that it has.
@@ -33,46 +33,6 @@ pub struct Member {
     pub min_ready: SignedDuration,
     /// Whether it may be about to take a Pod: its status announces that, or its new spec may be a rollback.
     pub evicting: bool,
-}
-
-/// What a member is doing.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Activity {
-    /// It has no release.
-    Idle,
-    /// It has a release.
-    Releasing {
-        /// Whether that has disrupted a Pod.
-        started: bool,
-        /// Whether that is paused, or waits at a step.
-        waiting: bool,
-    },
-    /// Its release has failed, and nobody has dealt with that.
-    Failed,
-    /// Its Pods are going back.
-    RollingBack,
-}
-
-impl Activity {
-    /// Its claim to the turn; the least wins.
-    fn claim(self) -> Option<u8> {
-        match self {
-            Self::RollingBack => Some(0),
-            Self::Failed => Some(1),
-            Self::Releasing { started: true, .. } => Some(2),
-            Self::Releasing { started: false, .. } => Some(3),
-            Self::Idle => None,
-        }
-    }
-
-    pub(crate) fn words(self) -> &'static str {
-        match self {
-            Self::RollingBack => "is rolling back",
-            Self::Failed => "has failed and keeps it until `sluice retry` or its next change",
-            Self::Releasing { waiting: true, .. } => "is paused or waits at a step",
-            Self::Releasing { waiting: false, .. } | Self::Idle => "is being updated",
-        }
-    }
 }
 
 /// `status.group`.
@@ -105,7 +65,10 @@ impl Group {
 
     /// Whether the turn is with a member that waits for a person or a timer.
     pub(crate) fn is_waiting(&self) -> bool {
-        matches!(self.turn().map(|it| it.activity), Some(Activity::Releasing { waiting: true, .. }))
+        matches!(
+            self.turn().map(|it| it.activity),
+            Some(MemberActivity::Releasing { waiting: true, .. })
+        )
     }
 
     /// Why this member may take no healthy Pod now.
@@ -135,8 +98,8 @@ impl Group {
     pub(crate) fn out_of_turn(&self, workload: ObjectName, rolling_back: bool) -> Option<Hold> {
         // Its own status may be a reconcile behind.
         let own = match self.members.get(self.own)?.activity {
-            _ if rolling_back => Activity::RollingBack,
-            Activity::Idle => Activity::Releasing { started: false, waiting: false },
+            _ if rolling_back => MemberActivity::RollingBack,
+            MemberActivity::Idle => MemberActivity::Releasing { started: false, waiting: false },
             stored => stored,
         };
         let claims = self.members.iter().enumerate().filter_map(|(index, member)| {

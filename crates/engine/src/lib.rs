@@ -11,6 +11,7 @@
 mod names;
 pub mod quantity;
 pub mod world;
+pub mod remedy;
 pub mod reason;
 pub mod event;
 pub mod explain;

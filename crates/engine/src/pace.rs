@@ -1,7 +1,7 @@
 //! The pace: how many Pods of a workload may be down at once.
 
-use crate::explain::Remedy;
 use crate::inputs::Inputs;
+use crate::remedy::Remedy;
 use crate::traits::KindTraits;
 use crate::world::{Budget, PodManagement};
 

@@ -1,14 +1,15 @@
 //! One look: when it is taken, and the answers to all of its checks.
 
-use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use engine::analysis::{Answer, Check, Source, Spec, Step, Variables, needs_answer};
+use engine::analysis::{Answer, Check, CheckSource, Spec, Variables, needs_answer};
 use futures::future::join_all;
 use jiff::Timestamp;
 
 use crate::asking::Asking;
-use crate::client::{Prometheus, Range};
 use crate::history::{CheckHistory, History};
+use crate::provider::{MetricProvider, Range};
+use crate::question::Question;
 use crate::requests::Requests;
 use crate::urls::{self, Urls};
 
@@ -16,7 +17,7 @@ use crate::urls::{self, Urls};
 #[derive(Clone, Debug, Default)]
 pub struct Sources {
     /// For checks with a `query`.
-    pub prometheus: Option<Prometheus>,
+    pub metrics: Option<Arc<dyn MetricProvider>>,
     /// For checks with a `url`.
     pub urls: Option<Urls>,
     /// Which of the clusters in their data this is.
@@ -38,21 +39,6 @@ impl Cluster {
         let cluster = self.name.as_deref().unwrap_or(variables.cluster);
         Variables { cluster, cluster_label: self.label.as_deref(), ..variables }
     }
-}
-
-/// What a look is taken at.
-#[derive(Clone, Copy)]
-pub struct Question<'a> {
-    /// The checks.
-    pub spec: &'a Spec,
-    /// The step and its Pods.
-    pub step: &'a Step,
-    /// The values for queries and URLs.
-    pub variables: &'a Variables<'a>,
-    /// The look's time, from [`latest_look`].
-    pub at: Timestamp,
-    /// By the name of a check with a `url`: the times of earlier looks, and whether each was a breach.
-    pub calls: &'a BTreeMap<String, Vec<(Timestamp, bool)>>,
 }
 
 /// The latest look that may be taken at `now`. Looks are half an interval late, so that their samples have arrived.
@@ -81,7 +67,7 @@ impl Sources {
     ) -> Vec<Answer> {
         let Question { spec, at, .. } = question;
         let variables = &self.cluster.apply(*question.variables);
-        let requests = self.prometheus.as_ref().map(|it| Requests::new(it, variables.namespace));
+        let requests = self.metrics.as_deref().map(|it| Requests::new(it, variables.namespace));
         let look = Look {
             requests,
             urls: self.urls.as_ref(),
@@ -111,18 +97,18 @@ impl Look<'_> {
             return Ok(Answer::NotAsked);
         }
         match &check.source {
-            Source::Url(url) => {
+            CheckSource::Url(url) => {
                 self.require_cluster(url)?;
                 let breach = urls::is_breach(self.urls, &question.variables.url(url)).await?;
                 let earlier = question.calls.get(&check.name).into_iter().flatten();
                 let earlier = earlier.filter(|(at, _)| *at < question.at).copied();
                 Ok(Answer::Url { calls: earlier.chain([(question.at, breach)]).collect() })
             }
-            Source::Query(query) => {
+            CheckSource::Query(query) => {
                 let unset = "there is no Prometheus to ask; set --prometheus-url";
                 let requests = self.requests.as_ref();
                 let requests = requests.ok_or_else(|| Answer::NotConfigured(unset.to_owned()))?;
-                self.require_cluster(&query.text())?;
+                self.require_cluster(&requests.provider.text(query))?;
                 Asking { requests, question, window, check, query }.answer(history).await
             }
         }

@@ -1,8 +1,8 @@
 //! The annotation that holds the [`Checkpoint`] of a StatefulsetRollout or Rollout.
 
 use engine::analysis::Reason;
-use engine::checkpoint::{CheckedStep, Checkpoint, UnfinishedRelease};
-use engine::checks::Past;
+use engine::checkpoint::{Checkpoint, UnfinishedRelease};
+use engine::checks::{CheckedStep, Past};
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde::{Deserialize, Serialize};

@@ -1,6 +1,6 @@
 //! `status.domainRecord`, which StatefulsetRollout and BatchRelease share.
 
-use engine::order::DomainRecord;
+use engine::inputs::DomainRecord;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

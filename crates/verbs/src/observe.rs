@@ -21,7 +21,7 @@ use crate::{Session, VerbError, operator};
 /// A rollout's summary, and whether it has reached a goal.
 pub struct Observation {
     pub uid: Option<String>,
-    pub summary: RolloutSummary,
+    pub summary: Summary,
     pub verdict: WaitState,
     /// Which way a release by steps goes or went.
     pub direction: Direction,
@@ -46,26 +46,25 @@ impl Observation {
         goals: &[Goal],
     ) -> Result<Self, VerbError> {
         let uid = found.raw["metadata"]["uid"].as_str().map(str::to_owned);
-        let warnings = warning::operator_silence(session, &found.namespace).await;
-        match found.front {
+        let warnings = operator::operator_silence(session, &found.namespace).await;
+        let (mut summary, verdict, direction) = match found.front {
             Front::StatefulsetRollout => {
                 let rollout = decoded(&found.raw, "statefulsetrollout")?;
-                let all = PercentSummary::of(&rollout);
+                let all = Summary::of_statefulset_rollout(&rollout);
                 let mut verdict = wait::check_goals(&rollout, goals);
                 if all.phase == Phase::Done && all.has_broken_pods && verdict.is_reached() {
                     let kind = Some(Kind::StatefulSet);
-                    let set = read_pods(session, found, kind, &all.workload_name).await?;
+                    let set = read_pods(session, found, kind, all.workload_name()).await?;
                     verdict = set.as_ref().and_then(crash_loop).unwrap_or(verdict);
                 }
-                let summary = RolloutSummary::StatefulsetRollout(all).with_warnings(warnings);
-                Ok(Self { uid, summary, verdict, direction: Direction::Neither })
+                (all, verdict, Direction::Neither)
             }
             Front::Rollout => {
                 let rollout: Rollout = decoded(&found.raw, "rollout")?;
                 let reference = &rollout.spec.workload_ref;
                 let workload = workload(session, &found.namespace, reference).await?;
                 let release = crate::facts::rollout::release(session, &rollout).await;
-                let summary = StepsSummary::of(&rollout, workload.as_ref(), release.as_ref());
+                let summary = Summary::of_rollout(&rollout, workload.as_ref(), release.as_ref());
                 let check = |unready| {
                     wait::rollout::check_goals(
                         &rollout,
@@ -82,28 +81,21 @@ impl Observation {
                         read_pods(session, found, kind::of(reference), &reference.name).await?;
                     verdict = pods.as_ref().and_then(crash_loop).unwrap_or(verdict);
                 }
-                Ok(Self {
-                    uid,
-                    direction: direction(&rollout, &summary),
-                    verdict,
-                    summary: RolloutSummary::Rollout(summary).with_warnings(warnings),
-                })
+                let direction = direction(&rollout, &summary);
+                (summary, verdict, direction)
             }
             Front::BatchRelease => {
                 let seen: BatchRelease = decoded(&found.raw, "batchrelease")?;
                 let reference = seen.spec.workload_ref.clone().unwrap_or_default();
                 let workload = workload(session, &found.namespace, &reference).await?;
-                let summary = BatchSummary::of(&seen, workload.as_ref());
+                let summary = Summary::of_batch_release(&seen, workload.as_ref());
                 let check = |unready| wait::rollout::check_release_goals(&summary, goals, unready);
                 let verdict = check_steps(session, found, &reference, None, check).await?;
-                Ok(Self {
-                    uid,
-                    verdict,
-                    summary: RolloutSummary::BatchRelease(summary).with_warnings(warnings),
-                    direction: Direction::Neither,
-                })
+                (summary, verdict, Direction::Neither)
             }
-        }
+        };
+        summary.warnings.extend(warnings);
+        Ok(Self { uid, summary, verdict, direction })
     }
 }
 
@@ -157,7 +149,7 @@ fn crash_loop(workload: &WorkloadFacts) -> Option<WaitState> {
     Some(WaitState::Blocked { message, lasting: false })
 }
 
-fn direction(rollout: &Rollout, summary: &StepsSummary) -> Direction {
+fn direction(rollout: &Rollout, summary: &Summary) -> Direction {
     let ended_back =
         RolloutProgress::of(rollout).conditions.if_false(ConditionKind::Succeeded).is_some();
     match summary.state {

@@ -1,8 +1,8 @@
 //! `docs/reference/states.md`: the values of the status fields that hold a state.
 
-use engine::account::PodState;
 use engine::explain::{HeldBy, PodFault};
 use engine::front::{batch_release, rollout, statefulset_rollout};
+use engine::world::PodState;
 use engine::{Named, analysis, checks};
 
 use super::meanings;

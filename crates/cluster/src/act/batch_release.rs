@@ -6,7 +6,7 @@
 //! Patches carry the observed UID and resourceVersion, so a concurrent change causes a conflict and
 //! a new reconcile. Pod labels only need the UID.
 
-use engine::action::{Action as PodAction, Victim};
+use engine::action::{PodAction, Victim};
 use engine::front::Style;
 use engine::front::batch_release::{
     Action, ExtraStatus, HoldBy, Label, Mark, Original, SURPLUS_REVISION, Target,

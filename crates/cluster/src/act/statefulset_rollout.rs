@@ -2,7 +2,7 @@
 //!
 //! Stopping partway is normal: the next reconcile starts from the actual state.
 
-use engine::action::{Action, Victim};
+use engine::action::{PodAction, Victim};
 use engine::rejection::Rejection;
 use engine::world::{Applied, ApplyRefused, Strategy};
 use serde_json::Value;
@@ -26,24 +26,24 @@ pub async fn act(
     api_client: &ApiClient,
     caches: &Caches,
     observed: &Observed,
-    action: &Action,
+    action: &PodAction,
     proceed: &(dyn Fn() -> Proceed + Send + Sync),
 ) -> ActReport {
     let subject = Subject::new(Front::StatefulsetRollout, observed.key.clone());
     let mut writer = Writer { work: ActionRun::new(api_client, subject, proceed), observed };
     match action {
-        Action::Apply { strategy } => {
+        PodAction::Apply { strategy } => {
             writer.write(Part::Whole(*strategy)).await;
         }
-        Action::SetStrategy { strategy } => {
+        PodAction::SetStrategy { strategy } => {
             writer.write(Part::Strategy(*strategy)).await;
         }
-        Action::Open { partition, pods, .. } => writer.open(caches, *partition, pods).await,
-        Action::RestoreRevision { revision } => {
+        PodAction::Open { partition, pods, .. } => writer.open(caches, *partition, pods).await,
+        PodAction::RestoreRevision { revision } => {
             writer.write(Part::CurrentRevision(revision)).await;
         }
-        Action::Evict { pods } => writer.work.disrupt(caches, pods, Removal::Evict).await,
-        Action::Delete { pods } => writer.work.disrupt(caches, pods, Removal::Delete).await,
+        PodAction::Evict { pods } => writer.work.disrupt(caches, pods, Removal::Evict).await,
+        PodAction::Delete { pods } => writer.work.disrupt(caches, pods, Removal::Delete).await,
     }
     writer.work.report
 }

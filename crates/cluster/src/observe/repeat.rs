@@ -1,6 +1,6 @@
 //! Puts the stable template in the place of a rejected one that a `StatefulsetRollout` has again.
 
-use engine::front::statefulset_rollout::PercentRollout;
+use engine::front::statefulset_rollout::StatefulsetRolloutInput;
 use engine::front::statefulset_rollout::repeat::{Repeat, Synced};
 use resources::rejection::holds_every_repeat;
 use resources::statefulset_rollout::{self, StatefulsetRollout};
@@ -13,7 +13,7 @@ use crate::workload::{Snapshot, template_fingerprint};
 /// The facts about a rejection and, while the template is held, the rollout to carry out instead.
 pub(super) fn observe(
     rollout: &StatefulsetRollout,
-    asked: &PercentRollout,
+    asked: &StatefulsetRolloutInput,
     synced: Synced,
     set: Option<&Snapshot<'_>>,
 ) -> (Repeat, Option<StatefulsetRollout>) {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use engine::front::statefulset_rollout::repeat::Repeat;
-use engine::front::statefulset_rollout::{PercentRollout, Phase, World};
+use engine::front::statefulset_rollout::{Phase, StatefulsetRolloutInput, World};
 use engine::rollback::OnFailure;
 use engine::world::{ApplyRefused, Claim, Discovery, Outcome, Settings, Uid};
 use jiff::Timestamp;
@@ -118,7 +118,7 @@ pub fn observe(
 }
 
 /// The rollout that manages the StatefulSet `set`, and the StatefulSet that it asks for.
-pub fn manager(caches: &Caches, set: Key) -> Option<(PercentRollout, Desired)> {
+pub fn manager(caches: &Caches, set: Key) -> Option<(StatefulsetRolloutInput, Desired)> {
     let stores = caches.lock();
     let set = WorkloadKey::new(Kind::StatefulSet, set);
     let owner = stores.workload(&set)?.meta.annotations.get(OWNER_ANNOTATION)?;
@@ -170,7 +170,7 @@ struct Related<'a> {
     stores: &'a Stores,
     seen: &'a Resource<StatefulsetRollout>,
     rollout: &'a StatefulsetRollout,
-    asked: PercentRollout,
+    asked: StatefulsetRolloutInput,
     repeat: Repeat,
     desired: Result<Desired, String>,
     set: Option<Snapshot<'a>>,
@@ -268,7 +268,7 @@ impl Related<'_> {
 fn asked(
     key: &Key,
     rollout: &StatefulsetRollout,
-) -> Option<(PercentRollout, Result<Desired, String>)> {
+) -> Option<(StatefulsetRolloutInput, Result<Desired, String>)> {
     let error = match statefulset_rollout::engine_rollout(rollout) {
         Ok((asked, desired)) => return Some((asked, Ok(desired))),
         Err(error) => error,

@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use consul::{PodHealth, PodIdentity, QueryError, ServiceHealth, ServiceKey};
-use engine::account::PodState;
-use engine::world::{Discovery, Listing, ServiceCheck};
+use engine::world::{Discovery, Listing, PodState, ServiceCheck};
 use jiff::Timestamp;
 use resources::statefulset_rollout::{RolloutPhase, StatefulsetRollout, StatefulsetRolloutStatus};
 

@@ -10,7 +10,7 @@ use cluster::status;
 use cluster::{
     ApiClient, Caches, Clock, Durations, Elector, Event, Events, Front, Key, Proceed, Subject,
 };
-use engine::action::{Action, Victim};
+use engine::action::{PodAction, Victim};
 use engine::front::statefulset_rollout::{Phase, Status};
 use engine::world::{Outcome, Refusal, Settings, Strategy};
 use http::{Method, Request};
@@ -66,7 +66,7 @@ impl Embedded {
         observe(&self.caches, &key, &Settings::default(), Outcome::default()).unwrap()
     }
 
-    async fn act(&self, action: &Action) -> cluster::ActReport {
+    async fn act(&self, action: &PodAction) -> cluster::ActReport {
         let report =
             act(&self.api_client, &self.caches, &self.look(), action, &|| Proceed::Yes).await;
         assert!(report.failed.is_none() && report.apply_refused.is_none(), "{report:?}");
@@ -76,7 +76,7 @@ impl Embedded {
     /// Applies what is asked for and waits until its Pods are ready.
     async fn deployed() -> Self {
         let embedded = Self::start().await;
-        embedded.act(&Action::Apply { strategy: Strategy::OnDelete }).await;
+        embedded.act(&PodAction::Apply { strategy: Strategy::OnDelete }).await;
         pass(30).await;
         embedded
     }
@@ -145,7 +145,7 @@ async fn an_apply_creates_the_set_which_then_matches_and_is_ours() {
 async fn a_repeated_apply_changes_nothing() {
     let embedded = Embedded::deployed().await;
     let before = embedded.look().workload_version;
-    let report = embedded.act(&Action::Apply { strategy: Strategy::OnDelete }).await;
+    let report = embedded.act(&PodAction::Apply { strategy: Strategy::OnDelete }).await;
     pass(1).await;
     assert_eq!(report.applied.unwrap().generation, 1);
     assert_eq!(embedded.look().workload_version, before);
@@ -155,7 +155,7 @@ async fn a_repeated_apply_changes_nothing() {
 async fn one_pod_is_evicted_and_the_budget_refuses_the_next() {
     let embedded = Embedded::deployed().await;
     let pods = embedded.victims();
-    let report = embedded.act(&Action::Evict { pods: pods.clone() }).await;
+    let report = embedded.act(&PodAction::Evict { pods: pods.clone() }).await;
     assert_eq!(report.accepted, [pods[0].uid.clone()].into());
     let second = &report.refused[&pods[1].uid];
     assert!(matches!(second, Refusal::Budget(words) if words.contains("budget web")), "{second:?}");
@@ -175,7 +175,7 @@ async fn a_pod_that_has_changed_since_is_not_deleted() {
     let mut pods = embedded.victims();
     pods.truncate(2);
     pods[0].resource_version = "1".into();
-    let report = embedded.act(&Action::Delete { pods: pods.clone() }).await;
+    let report = embedded.act(&PodAction::Delete { pods: pods.clone() }).await;
     assert_eq!(report.refused, [(pods[0].uid.clone(), Refusal::Gone)].into());
     assert_eq!(report.accepted, [pods[1].uid.clone()].into());
 }
@@ -185,13 +185,13 @@ async fn an_apply_is_valid_after_the_strategy_was_changed_and_restored() {
     let embedded = Embedded::deployed().await;
     let held = Strategy::RollingUpdate { partition: 4 };
     for strategy in [held, Strategy::OnDelete, held] {
-        embedded.act(&Action::SetStrategy { strategy }).await;
+        embedded.act(&PodAction::SetStrategy { strategy }).await;
         pass(1).await;
         assert_eq!(embedded.look().world.workload.unwrap().strategy, strategy);
     }
-    embedded.act(&Action::SetStrategy { strategy: Strategy::OnDelete }).await;
+    embedded.act(&PodAction::SetStrategy { strategy: Strategy::OnDelete }).await;
     pass(1).await;
-    embedded.act(&Action::Apply { strategy: Strategy::OnDelete }).await;
+    embedded.act(&PodAction::Apply { strategy: Strategy::OnDelete }).await;
     pass(1).await;
     let workload = embedded.look().world.workload.unwrap();
     assert_eq!((workload.strategy, workload.matches), (Strategy::OnDelete, true));

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use cluster::{Front, Key, Subject, Trigger};
-use engine::order::NodeAccess;
+use engine::inputs::NodeAccess;
 use serde_json::{Value, json};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 

@@ -5,7 +5,7 @@ use std::sync::Mutex;
 
 use cluster::act::statefulset_rollout::act;
 use cluster::{ActReport, Proceed};
-use engine::action::{Action, Victim};
+use engine::action::{PodAction, Victim};
 use engine::world::{Applied, Outcome, Refusal, Strategy, Uid};
 use futures::StreamExt;
 use serde_json::json;
@@ -23,8 +23,8 @@ fn victims(ordinals: &[u32]) -> Vec<Victim> {
     ordinals.iter().map(victim).collect()
 }
 
-fn evict(ordinals: &[u32]) -> Action {
-    Action::Evict { pods: victims(ordinals) }
+fn evict(ordinals: &[u32]) -> PodAction {
+    PodAction::Evict { pods: victims(ordinals) }
 }
 
 fn accepted() -> Reply {
@@ -43,7 +43,7 @@ fn uid(ordinal: u32) -> Uid {
 
 /// Acts while the server answers with these; what was asked and what is reported.
 async fn acted(
-    action: &Action,
+    action: &PodAction,
     replies: Vec<Reply>,
     stop_at: usize,
 ) -> (Vec<SentRequest>, ActReport) {
@@ -61,7 +61,7 @@ async fn acted(
     (fake.log.take(), report)
 }
 
-async fn all(action: &Action, replies: Vec<Reply>) -> (Vec<SentRequest>, ActReport) {
+async fn all(action: &PodAction, replies: Vec<Reply>) -> (Vec<SentRequest>, ActReport) {
     acted(action, replies, usize::MAX).await
 }
 
@@ -180,7 +180,7 @@ async fn opened_pods_are_evicted_only_once_their_controller_has_seen_the_partiti
         let fake = FakeCluster::start(usual(), answer).await;
         let seen = fake.look("web").unwrap();
         let mut set = set("web");
-        let open = Action::Open { partition: 3, percent: None, pods: victims(&[3]) };
+        let open = PodAction::Open { partition: 3, percent: None, pods: victims(&[3]) };
         let controller = async {
             tokio::time::sleep(std::time::Duration::from_millis(300)).await;
             assert_eq!(fake.log.take().len(), 1);
@@ -208,7 +208,7 @@ async fn retry_after_from_a_busy_server_is_honoured() {
 #[tokio::test(start_paused = true)]
 async fn lowering_a_partition_patches_only_the_strategy_of_the_observed_set() {
     let done = Reply::ok(json!({"metadata": {"uid": "uid-of-set", "generation": 4}}));
-    let open = Action::Open { partition: 3, percent: None, pods: Vec::new() };
+    let open = PodAction::Open { partition: 3, percent: None, pods: Vec::new() };
     let (mut asked, report) = all(&open, vec![Reply::failure(422, "rejected"), done]).await;
     assert_eq!(
         asked.remove(0).body,
@@ -239,7 +239,7 @@ async fn lowering_a_partition_patches_only_the_strategy_of_the_observed_set() {
 
 #[tokio::test(start_paused = true)]
 async fn the_desired_set_is_force_applied_to_the_observed_one() {
-    let action = Action::Apply { strategy: Strategy::RollingUpdate { partition: 4 } };
+    let action = PodAction::Apply { strategy: Strategy::RollingUpdate { partition: 4 } };
     let (asked, report) =
         all(&action, vec![Reply::ok(json!({"metadata": {"uid": "uid-of-set", "generation": 9}}))])
             .await;
@@ -275,7 +275,7 @@ async fn a_strategy_patch_keeps_the_applied_hash_unless_another_client_edited_th
         let applied =
             |generation| Applied { uid: "uid-of-set".into(), hash: "h".into(), generation };
         seen.world.status.applied = applied_at.map(applied);
-        let action = Action::SetStrategy { strategy: Strategy::OnDelete };
+        let action = PodAction::SetStrategy { strategy: Strategy::OnDelete };
         let report = act(&fake.api_client, &fake.caches, &seen, &action, &|| Proceed::Yes).await;
         assert_eq!(
             fake.log.take()[0].body["spec"],
@@ -292,7 +292,7 @@ async fn a_strategy_patch_keeps_the_applied_hash_unless_another_client_edited_th
 #[tokio::test(start_paused = true)]
 async fn a_refused_write_says_whether_the_rollout_has_to_change() {
     async fn check(reply: Reply, invalid: bool, words: &str) {
-        let action = Action::Apply { strategy: Strategy::OnDelete };
+        let action = PodAction::Apply { strategy: Strategy::OnDelete };
         let (_, report) = all(&action, vec![reply]).await;
         let refused = report.apply_refused.unwrap();
         assert_eq!(refused.invalid, invalid);
@@ -312,7 +312,7 @@ async fn a_refused_write_says_whether_the_rollout_has_to_change() {
 
 #[tokio::test(start_paused = true)]
 async fn a_server_error_is_reported_with_its_message_and_not_as_a_refusal() {
-    let action = Action::Apply { strategy: Strategy::OnDelete };
+    let action = PodAction::Apply { strategy: Strategy::OnDelete };
     let words = "failed calling webhook \"x.example\": connection refused";
     let (_, report) = all(&action, vec![Reply::failure(500, words)]).await;
     assert_eq!(report.apply_failed.unwrap().message, words);
@@ -331,7 +331,7 @@ async fn an_immutable_change_is_named_when_the_server_does_not() {
     let fake =
         FakeCluster::start(objects, move |_| replies.pop_front().unwrap_or(Reply::Silence)).await;
     let seen = fake.look("web").unwrap();
-    let action = Action::Apply { strategy: Strategy::OnDelete };
+    let action = PodAction::Apply { strategy: Strategy::OnDelete };
     let report = act(&fake.api_client, &fake.caches, &seen, &action, &|| Proceed::Yes).await;
     let message = report.apply_refused.unwrap().message;
     assert!(message.contains("spec.statefulset.spec.serviceName differs"), "{message}");
@@ -356,7 +356,7 @@ async fn replicas_dropped_from_the_spec_change_owner_before_the_apply() {
         })
         .await;
         let seen = fake.look("web").unwrap();
-        let action = Action::Apply { strategy: Strategy::OnDelete };
+        let action = PodAction::Apply { strategy: Strategy::OnDelete };
         let report = act(&fake.api_client, &fake.caches, &seen, &action, &|| Proceed::Yes).await;
         assert_eq!(report.applied.unwrap().generation, 9);
         let asked = fake.log.take();
@@ -378,7 +378,7 @@ async fn replicas_dropped_from_the_spec_change_owner_before_the_apply() {
 async fn a_write_with_an_unknown_result_is_not_a_refusal() {
     for reply in [Reply::failure(409, "uid mismatch"), Reply::failure(500, "etcd"), Reply::Silence]
     {
-        let action = Action::Apply { strategy: Strategy::OnDelete };
+        let action = PodAction::Apply { strategy: Strategy::OnDelete };
         let (_, report) = all(&action, vec![reply]).await;
         assert_eq!((report.apply_refused, report.applied), (None, None));
         assert!(report.failed.is_some());
@@ -409,7 +409,7 @@ fn a_report_replaces_refusals_and_adds_to_what_was_accepted() {
 async fn a_set_that_was_replaced_under_its_name_is_a_conflict_and_no_invalid_spec() {
     let mut answer = super::fake_server::failure(422, "metadata.uid: field is immutable");
     answer["details"]["causes"] = json!([{"reason": "FieldValueInvalid", "field": "metadata.uid"}]);
-    let action = Action::Apply { strategy: Strategy::OnDelete };
+    let action = PodAction::Apply { strategy: Strategy::OnDelete };
     let (_, report) = all(&action, vec![Reply::Json(422, answer)]).await;
     assert_eq!((report.apply_refused, report.apply_failed), (None, None));
     assert!(report.failed.is_some(), "it is tried again");

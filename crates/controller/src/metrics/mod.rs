@@ -186,7 +186,7 @@ impl Gauges {
     }
 
     pub(crate) fn of_rollout(
-        rollout: &engine::front::rollout::StepRollout,
+        rollout: &engine::front::rollout::RolloutInput,
         status: &engine::front::rollout::Status,
     ) -> Self {
         use engine::front::rollout::{ConditionKind, Pause, Phase, StepState};

@@ -1,7 +1,7 @@
 //! The shares of requests. They cannot be summed, so each Rollout has series of its own while it releases.
 
 use cluster::Key;
-use engine::front::rollout::{ConditionKind, Reason, Status, StepRollout};
+use engine::front::rollout::{ConditionKind, Reason, RolloutInput, Status};
 use engine::traffic::{EffectiveShare, Split};
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
@@ -19,7 +19,7 @@ pub(crate) struct TrafficGauges {
 }
 
 impl TrafficGauges {
-    pub(super) fn of(rollout: &StepRollout, status: &Status) -> Option<Self> {
+    pub(super) fn of(rollout: &RolloutInput, status: &Status) -> Option<Self> {
         let stage = status.condition(ConditionKind::Progressing).map(|it| it.reason);
         let is_stepping = matches!(stage, Some(Reason::InRolling | Reason::Paused));
         let split = status.canary.as_ref().filter(|_| is_stepping).and_then(|canary| {

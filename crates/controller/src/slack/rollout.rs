@@ -3,17 +3,19 @@
 use std::collections::BTreeSet;
 
 use cluster::Key;
-use engine::account::PodState;
-use engine::front::rollout::{ConditionKind, Pause, Phase, Reason, StepState, World};
+use engine::front::rollout::{ConditionKind, Phase, Reason, StepState, World};
 use engine::quantity::IntOrPercent;
-use engine::world::Pod;
+use engine::world::{Pod, PodState};
+use jiff::Timestamp;
 use resources::canonical::fingerprint;
 use resources::progress::RolloutProgress;
-use resources::progress::Share;
 use resources::slack::Subscription;
 use resources::statefulset_rollout::pod_version;
 use serde_json::json;
 use slack::{MovingPod, Observation, Report, ReportState};
+use view::Summary;
+use view::pod::PodHealth;
+use view::state::RolloutState;
 
 use super::{Task, checks, count, rejected, replaced_version};
 
@@ -35,13 +37,12 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
     let steps = rollout.steps.as_deref().ok()?;
     let step = steps.iter().zip(1..).find(|(_, it)| *it == number);
     let step = step.map(|(step, _)| step).or(steps.last())?;
-    let awaits_approval = status.step_state() == Some(StepState::StepPaused)
-        && step.pause == Pause::Approval
-        && !status.check.as_ref().is_some_and(|it| it.holds_step());
-    let (state, reason) = state(&status, stage, awaits_approval, key)?;
+    // Without the workload, because a message follows the status and never runs ahead of it.
+    let summary = Summary::of_rollout(&observed.rollout, None, None);
+    let (state, reason) = state(&summary, &status)?;
+    let now = task.context.clock.now();
     // A new template ends a rollback even if Pods have yet to go back.
-    let held = status.rejected.as_ref().is_some_and(|it| it.held);
-    if state == ReportState::RolledBack && !held && !workload.is_at(revision) {
+    if state == ReportState::RolledBack && !summary.holds_rejected() && !workload.is_at(revision) {
         return Some(Observation::Closed("The template changed during the rollback."));
     }
     // The caches can show the next template before the status does.
@@ -60,7 +61,6 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
     let continues = matches!(stage, Reason::Cancelling | Reason::Completed);
     let identity = json!([observed.uid.0, revision, since.as_second()]);
     let stepping = matches!(stage, Reason::InRolling | Reason::Paused);
-    let share = Share::now(&observed.rollout, &status);
     let old = pods.iter().filter(|pod| !is_updated(pod));
     Some(Observation::Report(Box::new(Report {
         rollout: (!continues).then(|| fingerprint(&identity)),
@@ -69,10 +69,10 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
         from: replaced_version(old.map(|pod| &*pod.version), &to),
         to,
         step: stepping.then(|| (number, count(steps.iter()))),
-        style: observed.rollout.spec.style_name().unwrap_or_default().to_owned(),
-        traffic: share.map(|share| share.to_string()).unwrap_or_default(),
+        style: summary.style.unwrap_or_default().to_owned(),
+        traffic: summary.traffic.map(|share| share.to_string()).unwrap_or_default(),
         warnings: status.traffic_concerns().into_iter().map(|it| it.message).collect(),
-        domain: status.domain.clone().unwrap_or_default(),
+        domain: summary.domain.unwrap_or_default(),
         percent: if stepping { percent(step.replicas, workload.replicas) } else { 100 },
         replicas: workload.replicas,
         updated: match state {
@@ -82,22 +82,17 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
         pods: pods
             .iter()
             .filter(|pod| !is_ready(pod))
-            .map(|pod| moving(pod, is_updated(pod)))
+            .map(|pod| moving(pod, is_updated(pod), now))
             .collect(),
         checks: checks::lines(status.check.as_ref(), revision, state),
         retried_at: checks::retried_at(status.check.as_ref()),
-        at: if state.is_final() { since } else { task.context.clock.now() },
+        at: if state.is_final() { since } else { now },
         ..task.report(&observed.rollout.metadata, subscription)
     })))
 }
 
 /// The state and its explanation. The status's own message is worded for scripts.
-fn state(
-    status: &RolloutProgress,
-    stage: Reason,
-    awaits_approval: bool,
-    key: &Key,
-) -> Option<(ReportState, String)> {
+fn state(summary: &Summary, status: &RolloutProgress) -> Option<(ReportState, String)> {
     let holding = |kind| status.conditions.if_true(kind);
     let message = |kind| holding(kind).map(|it| it.message.clone()).unwrap_or_default();
     let blocked =
@@ -105,12 +100,13 @@ fn state(
     // The end of the rollback reports a held revision.
     let blocked = blocked.filter(|it| it.known_reason() != Some(Reason::RevisionRejected));
     let blocked = blocked.or(status.stuck()).filter(|it| !checks::is_cause(it.known_reason()));
-    let checked = checks::alert(status.check.as_ref())
+    let checked = checks::alert(summary)
         // The rollback that follows a failure has its own alert.
-        .filter(|_| holding(ConditionKind::RolledBack).is_none());
-    let command =
-        |verb| format!("To continue: `sluice {verb} rollout/{} -n {}`", key.name, key.namespace);
-    Some(match (stage, blocked, checked) {
+        .filter(|_| summary.rollback.is_none());
+    let command = |verb| {
+        format!("To continue: `sluice {verb} rollout/{} -n {}`", summary.name, summary.namespace)
+    };
+    Some(match (summary.reason?, blocked, checked) {
         // The status still describes the previous release.
         (Reason::Initializing | Reason::Disabled, ..) => return None,
         (Reason::Completed, ..) if holding(ConditionKind::Succeeded).is_some() => {
@@ -121,7 +117,9 @@ fn state(
         (_, Some(condition), _) => (ReportState::Blocked, condition.message.clone()),
         (Reason::Cancelling, ..) => (ReportState::RollingBack, message(ConditionKind::RolledBack)),
         (Reason::Paused, ..) => (ReportState::Paused, command("resume")),
-        _ if awaits_approval => (ReportState::AwaitingApproval, command("approve")),
+        _ if matches!(summary.state, RolloutState::Approval(_)) => {
+            (ReportState::AwaitingApproval, command("approve"))
+        }
         _ if status.step_state() == Some(StepState::StepPaused)
             && status.blocked().is_none_or(|it| !checks::is_cause(it.known_reason())) =>
         {
@@ -142,12 +140,12 @@ fn is_ready(pod: &Pod) -> bool {
     pod.ready_since.is_some() && pod.deletion.is_none()
 }
 
-fn moving(pod: &Pod, updated: bool) -> MovingPod {
-    let state = match &pod.trouble {
-        _ if pod.deletion.is_some() => PodState::Terminating.name(),
-        Some(trouble) => &trouble.reason,
-        None if updated => PodState::Starting.name(),
-        None => PodState::OldUnready.name(),
+fn moving(pod: &Pod, updated: bool, now: Timestamp) -> MovingPod {
+    let health = PodHealth::of(pod, now);
+    let state = match health {
+        PodHealth::Terminating | PodHealth::Trouble(_) => health.name(),
+        _ if updated => PodState::Starting.name(),
+        _ => PodState::OldUnready.name(),
     };
     MovingPod {
         name: pod.name.clone(),

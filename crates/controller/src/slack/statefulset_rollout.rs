@@ -1,16 +1,17 @@
 //! Describes a `StatefulsetRollout` for Slack.
 
 use cluster::Key;
-use engine::account::PodState;
 use engine::analysis::Verdict;
-use engine::front::statefulset_rollout::{ConditionKind, Phase};
-use engine::reason::Reason;
+use engine::front::statefulset_rollout::ConditionKind;
+use engine::world::PodState;
 use jiff::{SignedDuration, Timestamp};
 use resources::canonical::fingerprint;
 use resources::progress::{PodProgress, StatefulsetRolloutProgress};
 use resources::slack::Subscription;
 use serde_json::json;
 use slack::{MovingPod, Observation, Report, ReportState};
+use view::Summary;
+use view::state::RolloutState;
 
 use super::{Task, checks, count, rejected, replaced_version};
 
@@ -37,7 +38,8 @@ pub(super) fn observe(
     let template = resource.spec.statefulset.template();
     let identity = status.identity.as_deref().unwrap_or_default();
     let identity = json!([meta.uid, template, status.percent, identity]);
-    let state = state(&status, task.context.clock.now())?;
+    let summary = Summary::of_statefulset_status(&resource, &status);
+    let state = state(&summary, task.context.clock.now())?;
     let old = status.pods.iter().filter(|pod| {
         matches!(pod.known_state(), Some(PodState::Old | PodState::OldUnready | PodState::Evicting))
     });
@@ -52,7 +54,7 @@ pub(super) fn observe(
     let to = status.version.clone().unwrap_or_default();
     // Whatever a sync changes after a rejection, it starts no message.
     let continues = is_sent_back_by_check(&status)
-        || is_held(&status)
+        || summary.holds_rejected()
         || (status.rejected.is_some() && state == ReportState::RolledBack);
     let reason = if state == ReportState::Done { String::new() } else { status.message.clone() };
     Some(Observation::Report(Box::new(Report {
@@ -77,32 +79,21 @@ pub(super) fn observe(
     })))
 }
 
-fn state(status: &StatefulsetRolloutProgress, now: Timestamp) -> Option<ReportState> {
-    let blocked = status.blocked().filter(|it| !checks::is_cause(it.known_reason()));
-    let blocked = blocked.and_then(|it| it.since);
-    Some(match (status.known_phase()?, status.reason()) {
-        (Phase::Done, _) => ReportState::Done,
-        (Phase::Failed, Some(Reason::RolledBack | Reason::RevisionRejected)) => {
-            ReportState::RolledBack
-        }
-        (Phase::Failed, Some(Reason::CheckFailed)) if is_sent_back_by_check(status) => {
-            ReportState::RollingBack
-        }
-        (Phase::Failed, _) => ReportState::Failed,
-        (Phase::Paused, Some(Reason::PauseRequested)) => ReportState::Paused,
-        (Phase::Paused, _) => ReportState::Blocked,
-        _ if blocked.is_some_and(|since| now.duration_since(since) >= LASTING) => {
-            ReportState::Blocked
-        }
-        _ if is_held(status) || status.conditions.if_true(ConditionKind::RolledBack).is_some() => {
-            ReportState::RollingBack
-        }
-        _ => checks::alert(status.check.as_ref()).unwrap_or(ReportState::Running),
+fn state(summary: &Summary, now: Timestamp) -> Option<ReportState> {
+    let blocked = summary.blocked.as_ref().filter(|it| !checks::is_cause(it.known_reason()));
+    let lasts =
+        blocked.and_then(|it| it.since).is_some_and(|since| now.duration_since(since) >= LASTING);
+    Some(match summary.state {
+        RolloutState::Unseen => return None,
+        RolloutState::Healthy | RolloutState::Approval(_) => ReportState::Done,
+        RolloutState::RolledBack | RolloutState::Rejected => ReportState::RolledBack,
+        RolloutState::Failed | RolloutState::CheckFailed(_) => ReportState::Failed,
+        RolloutState::Paused(_) => ReportState::Paused,
+        RolloutState::Blocked(_) => ReportState::Blocked,
+        _ if lasts => ReportState::Blocked,
+        RolloutState::RollingBack => ReportState::RollingBack,
+        _ => checks::alert(summary).unwrap_or(ReportState::Running),
     })
-}
-
-fn is_held(status: &StatefulsetRolloutProgress) -> bool {
-    status.rejected.as_ref().is_some_and(|it| it.held)
 }
 
 /// Such a rollback continues the message of the version that failed, so that people are alerted once.

@@ -1,7 +1,8 @@
 //! Six checks like the guide's, and what Prometheus would answer to them.
 
 use engine::analysis::{
-    Answer, Check, Number, OnNoData, Parts, Query, Rule, Series, Source, Spec, Tolerance, Worse,
+    Answer, Check, CheckSource, Number, OnNoData, Parts, Query, Rule, Series, Spec, Tolerance,
+    Worse,
 };
 
 use crate::fleet::time;
@@ -49,7 +50,7 @@ pub(crate) fn answered(pods: &[(String, Reports)]) -> (Spec, Vec<Answer>) {
         plain("increase(restarts{$pods}[2m])", Rule::Max(number(0.05)), |it| it.restarts),
     ];
     let check = |(index, (query, answer))| {
-        let (name, source) = (format!("check-{index}"), Source::Query(query));
+        let (name, source) = (format!("check-{index}"), CheckSource::Query(query));
         (Check { name, source, on_no_data: OnNoData::Hold, steps: Vec::new() }, answer)
     };
     let (checks, answers) = all.into_iter().enumerate().map(check).unzip();

@@ -4,7 +4,7 @@ use std::f64::consts::TAU;
 use std::ops::Range;
 
 use engine::analysis::{
-    Answer, Check, Number, OnNoData, Parts, Pod, Query, Rule, Series, Source, Spec, Step,
+    Answer, Check, CheckSource, Number, OnNoData, Parts, Pod, Query, Rule, Series, Spec, Step,
     Tolerance, Verdict, Worse, replay,
 };
 use fastrand::Rng;
@@ -224,7 +224,7 @@ fn check(of: Trait) -> Check {
     let rule =
         Rule::Compare { worse, tolerance: amount.map(Tolerance::Amount).unwrap_or_default() };
     let query = "sum by (pod) (rate(metric{$pods}[2m]))".to_owned();
-    let source = Source::Query(Query { query, rule, ..Query::default() });
+    let source = CheckSource::Query(Query { query, rule, ..Query::default() });
     Check { name: "metric".to_owned(), source, on_no_data: OnNoData::Hold, steps: Vec::new() }
 }
 

@@ -2,10 +2,9 @@
 //! deleted Pod is recreated.
 
 use super::Slot;
-use crate::account::PodState;
 use crate::inputs::Facts;
 use crate::traits::{PartitionScope, ReplacementOrder};
-use crate::world::Strategy;
+use crate::world::{PodState, Strategy};
 
 /// Marks the slots; their states are known by now.
 pub(super) fn mark(facts: &Facts<'_>, slots: &mut [Slot<'_>]) {

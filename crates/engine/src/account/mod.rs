@@ -5,23 +5,22 @@
 
 mod held;
 mod nodes;
-mod place;
-mod row;
+mod position;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::{SignedDuration, Timestamp};
 
-use crate::discovery::{self, NotPassing};
-use crate::explain::{ObjectName, PodProblem};
+use crate::discovery;
+use crate::explain::{NotPassing, PodProblem};
 use crate::inputs::{Facts, Inputs};
 use crate::pace::Pace;
 use crate::stranded::is_stranded;
 use crate::world::{
-    CreateFailure, Outcome, Pod, PodManagement, PodPhase, Settings, Strategy, Uid, Workload,
+    CreateFailure, ObjectName, Outcome, Pod, PodManagement, PodPhase, PodRow, PodState, Settings,
+    Strategy, Uid, Workload,
 };
-use place::Place;
-pub use row::{PodRow, PodState};
+use position::Position;
 
 /// How long a Pod may outlast its `deletionTimestamp` in a normal shutdown. The kubelet kills its containers
 /// only then, and still has to unmount its volumes.
@@ -86,6 +85,20 @@ pub struct Slot<'a> {
 }
 
 impl Slot<'_> {
+    /// Why its Pod does not count as available.
+    pub(crate) fn problem(&self) -> Box<PodProblem> {
+        match (self.state, self.pod) {
+            (_, None) => PodProblem::missing(&self.name),
+            (PodState::Evicting | PodState::Terminating, Some(pod)) => {
+                PodProblem::terminating(pod, self.overdue)
+            }
+            (_, Some(pod)) if self.available && self.discovered == Some(false) => {
+                PodProblem::undiscovered(pod, self.not_passing.clone())
+            }
+            (_, Some(pod)) => PodProblem::of(pod),
+        }
+    }
+
     /// Whether the Pod is at the update revision, or will get there without our action.
     pub fn moved(&self) -> bool {
         match self.state {
@@ -151,7 +164,7 @@ impl<'a> Account<'a> {
             .chain(&outcome.accepted)
             .collect();
         let context = SlotContext { inputs, evicting, now };
-        let places = (0..).zip(place::places(&inputs.facts));
+        let places = (0..).zip(position::positions(&inputs.facts));
         let slots = places.map(|(index, place)| {
             let row = rows.get(place.name.as_str()).copied();
             (slot(&context, index, place, row), row)
@@ -256,7 +269,7 @@ impl<'a> Account<'a> {
 
     /// Why the Pods that the rollout waits for are not available.
     pub(crate) fn problem(&self) -> Option<Box<PodProblem>> {
-        let worst = PodProblem::of_slot(self.worst()?);
+        let worst = self.worst()?.problem();
         if worst.is_error() {
             return Some(worst);
         }
@@ -331,12 +344,12 @@ struct SlotContext<'a> {
 fn slot<'a>(
     context: &SlotContext<'_>,
     index: u32,
-    place: Place<'a>,
+    place: Position<'a>,
     row: Option<&PodRow>,
 ) -> Slot<'a> {
     let SlotContext { inputs, now, .. } = *context;
     let Facts { workload, outcome, .. } = inputs.facts;
-    let Place { number: ordinal, name, pod } = place;
+    let Position { number: ordinal, name, pod } = place;
     let available = pod.is_some_and(|pod| is_available(pod, workload, now));
     let discovered = pod.and_then(|pod| discovery::passes(inputs, pod, row));
     let good = available && discovered != Some(false);

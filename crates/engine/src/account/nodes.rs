@@ -4,9 +4,10 @@
 use jiff::Timestamp;
 
 use super::{Account, Slot};
-use crate::explain::{Hold, Remedy};
+use crate::explain::{Hold, StrandedPods};
 use crate::inputs::Inputs;
-use crate::stranded::{self, StrandedPods};
+use crate::remedy::Remedy;
+use crate::stranded;
 use crate::traits::PodNaming;
 use crate::world::PodPhase;
 

@@ -31,7 +31,7 @@ fn rollout_ended(world: &rollout::World, verb: &str, frozen: bool) -> Vec<String
     }
     let releasing = world.workload.as_ref().filter(|it| it.marked && it.old > 0 && !it.in_rollback);
     let Some(workload) = releasing.filter(|_| manages) else { return Vec::new() };
-    let rollout::StepRollout { name, namespace, workload: title, .. } = rollout;
+    let rollout::RolloutInput { name, namespace, workload: title, .. } = rollout;
     let effect = effect(title, workload.old.min(workload.replicas), workload.replicas, frozen);
     vec![
         format!("{verb} Rollout {name} does not roll its release back: {effect}"),
@@ -77,7 +77,8 @@ pub fn statefulset_rollout_deleted(world: &statefulset_rollout::World) -> Vec<St
     if old == 0 {
         return Vec::new();
     }
-    let statefulset_rollout::PercentRollout { name, namespace, workload_name, .. } = &world.rollout;
+    let statefulset_rollout::StatefulsetRolloutInput { name, namespace, workload_name, .. } =
+        &world.rollout;
     let until = match set.strategy {
         Strategy::OnDelete => "they are next deleted or evicted",
         Strategy::RollingUpdate { .. } => "its partition is lowered",

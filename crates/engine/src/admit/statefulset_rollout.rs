@@ -5,7 +5,7 @@ use jiff::Timestamp;
 use crate::account::Account;
 use crate::budget;
 use crate::front::statefulset_rollout::limits::inputs;
-use crate::front::statefulset_rollout::{PercentRollout, VersionLeak, World};
+use crate::front::statefulset_rollout::{StatefulsetRolloutInput, VersionLeak, World};
 use crate::reason::Reason;
 use crate::world::PodManagement;
 
@@ -13,7 +13,7 @@ use crate::world::PodManagement;
 #[derive(Clone, Debug, PartialEq)]
 pub struct Admission {
     /// What it was before; `None` when it is new.
-    pub before: Option<PercentRollout>,
+    pub before: Option<StatefulsetRolloutInput>,
 }
 
 /// The answer.

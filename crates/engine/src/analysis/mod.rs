@@ -39,6 +39,6 @@ pub use number::Number;
 pub use replay::replay;
 pub use result::{CheckResult, Look, Reason, Verdict};
 pub use scope::needs_answer;
-pub use spec::{Check, OnNoData, Query, Rule, Source, Spec, Tolerance, Worse};
+pub use spec::{Check, CheckSource, OnNoData, Query, Rule, Spec, Tolerance, Worse};
 pub use variables::{PODS, VARIABLES, Variables, variables_in};
 pub use verdict::judge;

@@ -1,7 +1,7 @@
 //! What a check can say of a step, before anybody is asked.
 
 use super::load::Dependence;
-use super::{Check, Reason, Routing, Rule, Source, Step, Tolerance};
+use super::{Check, CheckSource, Reason, Routing, Rule, Step, Tolerance};
 
 /// Why a check is not judged.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -55,9 +55,9 @@ impl Skip {
     /// The skip for a check that gets no data, if the routing is the cause.
     pub(super) fn for_silence(check: &Check, step: &Step) -> Option<Self> {
         let is_about_route = match &check.source {
-            Source::Query(_) if step.is_preview() => return Some(Self::IdleUpdatedPods),
-            Source::Query(query) => !query.is_per_pod() && query.query.contains("canary"),
-            Source::Url(url) => {
+            CheckSource::Query(_) if step.is_preview() => return Some(Self::IdleUpdatedPods),
+            CheckSource::Query(query) => !query.is_per_pod() && query.query.contains("canary"),
+            CheckSource::Url(url) => {
                 let host = url.split('/').nth(2).and_then(|it| it.split(['.', ':']).next());
                 host.is_some_and(|service| service.ends_with("-canary"))
             }

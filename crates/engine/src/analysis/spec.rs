@@ -28,7 +28,7 @@ pub struct Check {
     /// Unique in its spec.
     pub name: String,
     /// Where its samples come from.
-    pub source: Source,
+    pub source: CheckSource,
     /// What too few samples mean.
     pub on_no_data: OnNoData,
     /// The steps that it applies to, by index or percent; empty for all.
@@ -37,7 +37,7 @@ pub struct Check {
 
 /// Where a check's samples come from.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Source {
+pub enum CheckSource {
     /// Prometheus.
     Query(Query),
     /// One GET for each look.
@@ -194,8 +194,8 @@ impl Check {
     /// `None` for a URL.
     pub fn query(&self) -> Option<&Query> {
         match &self.source {
-            Source::Query(query) => Some(query),
-            Source::Url(_) => None,
+            CheckSource::Query(query) => Some(query),
+            CheckSource::Url(_) => None,
         }
     }
 

@@ -2,8 +2,9 @@
 
 use jiff::Timestamp;
 
-use crate::explain::{Explain, ObjectName, causes};
+use crate::explain::{Explain, causes};
 use crate::reason::Reason;
+use crate::world::ObjectName;
 
 causes! {
     /// `name` is the RolloutCheck's, and `detail` what its worst check says.

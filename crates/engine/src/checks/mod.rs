@@ -22,6 +22,6 @@ pub(crate) use notice::{has_own_notice, notice};
 pub use past::{Past, RejectedTime};
 pub use pods::ReadyPod;
 pub(crate) use release::Release;
-pub use status::{CheckRecord, CheckStatus, PastLook, Stall, State, Waiver};
+pub use status::{CheckRecord, CheckStatus, CheckedStep, PastLook, Stall, State, Waiver};
 pub use terms::Routed;
 pub use watch::{Checks, Reading, Request, Watch};

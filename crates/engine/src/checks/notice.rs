@@ -2,7 +2,7 @@
 
 use super::CheckStatus;
 use crate::analysis::Verdict;
-use crate::front::Notice;
+use crate::notice::Notice;
 use crate::reason::Reason;
 
 /// The verdict of `new`, if it is another than that of `old`, or that of another step.

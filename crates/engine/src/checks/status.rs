@@ -203,3 +203,20 @@ impl CheckStatus {
         self.verdict = verdict;
     }
 }
+
+/// Where the checks of a release stand.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CheckedStep {
+    /// The RolloutCheck.
+    pub name: String,
+    /// The revision that is released.
+    pub revision: String,
+    /// The step's index or percent.
+    pub step: u32,
+    /// Until when only the stable version ran. A later time would make a regression look usual.
+    pub started_at: Timestamp,
+    /// When a failure of this revision was last cleared.
+    pub retried_at: Option<Timestamp>,
+    /// Why the step has failed, if it has.
+    pub failure: Option<Reason>,
+}

@@ -3,9 +3,8 @@
 use jiff::{SignedDuration, Timestamp};
 
 use super::past::Start;
-use super::{CheckStatus, Release, Request, State, Watch};
+use super::{CheckStatus, CheckedStep, Release, Request, State, Watch};
 use crate::analysis::{CheckResult, Reason, Routing, Spec, Verdict};
-use crate::checkpoint::CheckedStep;
 
 impl CheckStatus {
     /// The checks of a release's first step. `previous` are those of the release before.

@@ -1,17 +1,12 @@
 //! The causes for which a budget, a mover or the health check holds a rollout.
 
-use std::fmt;
-
 use jiff::Timestamp;
 
-use super::{PodProblem, causes, clause, listed, pods};
-use crate::group::Activity;
+use super::{PodProblem, StrandedPods, causes, clause, listed, pods};
+use crate::annotation::{MAX_UNAVAILABLE, UPDATE_BY};
 use crate::health::LASTING;
-use crate::mover::replica_sets::Wait;
-use crate::order::{MAX_UNAVAILABLE, UPDATE_BY};
 use crate::reason::Reason;
-use crate::stranded::StrandedPods;
-use crate::world::BudgetLimit;
+use crate::world::{BudgetLimit, MemberActivity};
 
 causes! {
     /// Why no more Pods are updated right now.
@@ -27,7 +22,7 @@ causes! {
     ControllersTurn { opened: usize, unavailable: Option<Box<PodProblem>> } => Reason::WaitingForPods,
         "waiting for the controller of {object} to replace {}{}", pods(*opened),
         clause(unavailable.as_ref().map(|pod| format!("{pod}, and counts as unavailable")));
-    ReplicaSets { wait: Wait } => Reason::WaitingForPods,
+    ReplicaSets { wait: ReplicaSetWait } => Reason::WaitingForPods,
         "{wait}";
     Restarted { failing: usize, updated: usize, seconds: i64, crashing: bool, pod: Box<PodProblem> }
         => if *crashing { Reason::PodsRestarting } else { Reason::WaitingForPods },
@@ -43,7 +38,7 @@ causes! {
         "Node {node} is cordoned, so its drain gets a few seconds to use the budget first";
 
     // Groups
-    OutOfTurn { group: Box<str>, member: Box<str>, activity: Activity } => Reason::WaitingForTurn,
+    OutOfTurn { group: Box<str>, member: Box<str>, activity: MemberActivity } => Reason::WaitingForTurn,
         "in group {group} it is the turn of {member}, which {}", activity.words();
     GroupGathers { group: String } => Reason::WaitingForTurn,
         "waiting a moment for changes of the earlier members of group {group}";
@@ -159,26 +154,32 @@ impl Cause {
     }
 }
 
-/// Why Pods are updated one at a time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Pacing {
-    /// No disruption budget selects them, and no annotation sets a limit.
-    NoBudget,
-    /// The StatefulSet creates them in order.
-    OrderedReady,
-}
-
-impl fmt::Display for Pacing {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NoBudget => write!(
-                f,
-                "no PodDisruptionBudget selects the Pods, so they are updated one at a time; to go faster, \
-                 create one or give the rollout the annotation {MAX_UNAVAILABLE}"
-            ),
-            Self::OrderedReady => {
-                f.write_str("podManagementPolicy OrderedReady updates Pods one at a time")
-            }
-        }
-    }
+/// Why no ReplicaSet can be resized now.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum ReplicaSetWait {
+    /// Paused: only a change of the Deployment's own replicas is followed.
+    #[error("paused, no Pod is updated")]
+    Paused,
+    /// The ReplicaSet controller has not observed the last write, so the counts are stale.
+    #[error("ReplicaSet {0} has not been seen by its controller yet")]
+    Unseen(String),
+    /// One Pod fewer would be one too few.
+    #[error(
+        "{available} of at least {least} Pods are available: no more are removed until more are; check \
+         the Pods of the new revision that are not ready"
+    )]
+    Available {
+        /// Pods that are available.
+        available: u32,
+        /// The required minimum, from replicas and maxUnavailable.
+        least: u32,
+    },
+    /// The surge limit is reached.
+    #[error("{pods} Pods, of at most {most} with maxSurge: no more are added until one is removed")]
+    Surge {
+        /// Current number of Pods.
+        pods: u32,
+        /// Maximum number of Pods.
+        most: u32,
+    },
 }

@@ -1,8 +1,9 @@
 //! What the messages of a status say, as data, so that no reader has to parse them.
 
-use super::{Cause, PodFault, PodProblem, Remedy};
+use super::{Cause, PodFault, PodProblem};
 use crate::annotation::{MAX_UNAVAILABLE, UPDATE_BY};
 use crate::names::names;
+use crate::remedy::Remedy;
 
 /// `status.details`; `None` beside a message that was stored without them.
 ///

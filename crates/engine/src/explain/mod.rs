@@ -10,7 +10,6 @@ mod cause;
 mod details;
 mod fault;
 mod pod;
-mod remedy;
 mod stranded;
 
 use std::fmt;
@@ -18,11 +17,12 @@ use std::fmt;
 use jiff::Timestamp;
 
 use crate::reason::Reason;
-pub use cause::{Cause, Pacing, ReplicaSetWait};
+use crate::remedy::Remedy;
+use crate::world::ObjectName;
+pub use cause::{Cause, ReplicaSetWait};
 pub use details::{BatchDetails, Details, HeldBy, StatusDetails, StrandedDetails};
 pub use fault::PodFault;
 pub use pod::{NotPassing, PodProblem};
-pub use remedy::Remedy;
 pub use stranded::StrandedPods;
 
 /// A cause, the object it concerns, since when, and what to do about it.
@@ -95,36 +95,6 @@ impl<C: Explain> fmt::Display for Explanation<C> {
     }
 }
 
-/// An object in the cluster.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ObjectName {
-    /// The kind, as messages name it.
-    pub kind: String,
-    /// The namespace.
-    pub namespace: String,
-    /// The name.
-    pub name: String,
-    /// Of a Pod: the container concerned.
-    pub container: Option<String>,
-}
-
-impl ObjectName {
-    pub(crate) fn new(kind: &str, namespace: &str, name: &str) -> Self {
-        Self {
-            kind: kind.to_owned(),
-            namespace: namespace.to_owned(),
-            name: name.to_owned(),
-            container: None,
-        }
-    }
-}
-
-impl fmt::Display for ObjectName {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}/{}", self.kind, self.namespace, self.name)
-    }
-}
-
 /// Declares an enum of causes. A row is `Variant { fields } => reason, "format string", arguments;`.
 macro_rules! causes {
     (
@@ -143,7 +113,7 @@ macro_rules! causes {
                 match self { $(Self::$name $({ $($field),+ })? => $reason,)+ }
             }
 
-            fn text(&self, $object: &$crate::explain::ObjectName) -> String {
+            fn text(&self, $object: &$crate::world::ObjectName) -> String {
                 match self { $(Self::$name $({ $($field),+ })? => format!($text $(, $argument)*),)+ }
             }
         }

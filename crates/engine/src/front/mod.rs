@@ -16,14 +16,3 @@ pub enum Style {
     /// The workload runs them beside all its old Pods, which go at the end.
     BlueGreen,
 }
-
-/// An Event about a batched release.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Notice {
-    /// The CamelCase reason.
-    pub reason: String,
-    /// Whether the Event is a warning.
-    pub warning: bool,
-    /// A sentence.
-    pub text: String,
-}

@@ -8,7 +8,7 @@ use jiff::{SignedDuration, Timestamp};
 use super::MoveContext;
 use crate::account::Slot;
 use crate::explain::{Cause, Explain, Hold};
-use crate::order::Placement;
+use crate::inputs::Placement;
 use crate::world::{NodeState, Pod};
 
 /// How long the budget's last disruption is left free: the drain's five seconds, and time for the budget's

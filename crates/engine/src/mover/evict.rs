@@ -66,7 +66,7 @@ pub(super) struct Chosen {
 
 /// Takes candidates in their order, as far as the pace allows.
 fn choose(context: &MoveContext<'_>, left: u32) -> Chosen {
-    let sequence = Sequence::new(context);
+    let sequence = Sequence::new(context.inputs, context.account);
     let order = order(context, &sequence);
     let mut chosen = Chosen { evict: Vec::new(), delete: Vec::new(), hold: None };
     let one_at_a_time = context.inputs.facts.workload.management == PodManagement::OrderedReady;

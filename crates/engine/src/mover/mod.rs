@@ -19,11 +19,10 @@ use jiff::{SignedDuration, Timestamp};
 
 use self::unready::{Unready, UnreadyPods, is_unready};
 use crate::account::{Account, Slot};
-use crate::action::{Action, Victim};
+use crate::action::{PodAction, Victim};
 use crate::budget::{self, Allowance};
 use crate::explain::{Cause, Explain, Hold};
-use crate::inputs::{Facts, Inputs};
-use crate::order::Placement;
+use crate::inputs::{Facts, Inputs, Placement};
 use crate::reason::Reason;
 use crate::traits::{PartitionScope, ReplacementMode};
 use crate::world::{Outcome, Pod, Settings, Strategy};
@@ -33,7 +32,7 @@ use crate::{health, stranded};
 #[derive(Clone, Debug, PartialEq)]
 pub enum Move {
     /// The next write.
-    Act(Action),
+    Act(PodAction),
     /// No write for now, with the reason.
     Wait(Hold),
     /// No more writes are needed.
@@ -56,14 +55,10 @@ impl Mover {
     /// Picks the mover from the front's limits and the workload's state. A set that can no longer be held
     /// (the hold was requested mid-rollout) is finished by eviction.
     pub fn of(inputs: &Inputs<'_>) -> Self {
-        match inputs.facts.workload.strategy {
-            Strategy::RollingUpdate { .. } if inputs.limits.held => {
-                match inputs.facts.traits.replaced {
-                    ReplacementMode::OneByOne => Self::Partition,
-                    ReplacementMode::Together => Self::Slices,
-                }
-            }
-            _ => Self::Evict,
+        match inputs.facts.traits.replaced {
+            _ if inputs.chooses_pods() => Self::Evict,
+            ReplacementMode::OneByOne => Self::Partition,
+            ReplacementMode::Together => Self::Slices,
         }
     }
 
@@ -77,7 +72,7 @@ impl Mover {
     }
 
     /// The write that makes sure that nothing moves while the rollout stands still.
-    pub fn freeze(self, context: &MoveContext<'_>) -> Option<Action> {
+    pub fn freeze(self, context: &MoveContext<'_>) -> Option<PodAction> {
         match self {
             Self::Evict => None,
             Self::Partition => partition::freeze(context),
@@ -140,7 +135,7 @@ impl MoveContext<'_> {
             _ if pods.is_empty() => paced.map_or(Move::Rest, Move::Wait),
             Some(hold) if budget(&hold) => Move::Rest,
             Some(hold) => Move::Wait(hold),
-            None => Move::Act(Action::Evict { pods }),
+            None => Move::Act(PodAction::Evict { pods }),
         }
     }
 
@@ -227,13 +222,13 @@ fn batch(
     account: &Account<'_>,
 ) -> Move {
     if let Some(partition) = partition {
-        return Move::Act(Action::Open { partition, percent: None, pods: evict });
+        return Move::Act(PodAction::Open { partition, percent: None, pods: evict });
     }
     if !evict.is_empty() {
-        return Move::Act(Action::Evict { pods: evict });
+        return Move::Act(PodAction::Evict { pods: evict });
     }
     if !delete.is_empty() {
-        return Move::Act(Action::Delete { pods: delete });
+        return Move::Act(PodAction::Delete { pods: delete });
     }
     let waits = account.awaited() + account.stranded() > 0;
     match hold {

@@ -8,17 +8,17 @@
 
 use super::{Move, MoveContext, Unready, UnreadyPods, batch, is_unready, victim};
 use crate::account::{Account, Slot};
-use crate::action::{Action, Victim};
+use crate::action::{PodAction, Victim};
 use crate::budget;
-use crate::explain::{Cause, Explain, Hold, ObjectName};
+use crate::explain::{Cause, Explain, Hold};
 use crate::inputs::{Facts, Inputs};
 use crate::reason::Reason;
-use crate::world::{Pod, PodManagement, Strategy};
+use crate::world::{ObjectName, Pod, PodManagement, Strategy};
 
 /// Turns a RollingUpdate set to OnDelete. In a write of its own, before any apply: a server-side
 /// apply cannot take away a partition that somebody else (or the server's defaults) has set, and
 /// OnDelete beside a partition is refused. It moves no Pod.
-pub const LET_GO: Action = Action::SetStrategy { strategy: Strategy::OnDelete };
+pub const LET_GO: PodAction = PodAction::SetStrategy { strategy: Strategy::OnDelete };
 
 /// How a new template is applied to a set that is to be held.
 #[derive(Clone, Debug, PartialEq)]
@@ -26,7 +26,7 @@ pub enum TemplateApply {
     /// With this strategy in the same write.
     Apply(Strategy),
     /// Not yet: this comes first.
-    First(Action),
+    First(PodAction),
     /// Not yet, or not at all.
     Wait(Hold),
 }
@@ -50,7 +50,7 @@ pub fn hold(inputs: &Inputs<'_>, replicas: Option<u32>, account: &Account<'_>) -
     let zero = Strategy::RollingUpdate { partition: 0 };
     let all_good = one_revision && account.slots.iter().all(|slot| slot.good);
     if all_good && workload.strategy != zero {
-        return TemplateApply::First(Action::SetStrategy { strategy: zero });
+        return TemplateApply::First(PodAction::SetStrategy { strategy: zero });
     }
     if all_good {
         let cause = Cause::Settling { revision: workload.update_revision.clone() };
@@ -75,7 +75,7 @@ pub fn hold(inputs: &Inputs<'_>, replicas: Option<u32>, account: &Account<'_>) -
 /// It is opened first: until `currentRevision` has caught up, a Pod below a partition would come back at
 /// whatever that was. Then it is closed, so that even a template that somebody else changes
 /// (`kubectl rollout restart`) waits for us.
-pub fn settle(inputs: &Inputs<'_>, account: &Account<'_>) -> Option<Action> {
+pub fn settle(inputs: &Inputs<'_>, account: &Account<'_>) -> Option<PodAction> {
     let workload = inputs.facts.workload;
     let at_update =
         |slot: &Slot<'_>| slot.pod.is_some_and(|pod| pod.revision == workload.update_revision);
@@ -89,7 +89,7 @@ pub fn settle(inputs: &Inputs<'_>, account: &Account<'_>) -> Option<Action> {
         _ => return None,
     };
     let strategy = Strategy::RollingUpdate { partition };
-    (workload.strategy != strategy).then_some(Action::SetStrategy { strategy })
+    (workload.strategy != strategy).then_some(PodAction::SetStrategy { strategy })
 }
 
 /// The Pods that may still be moved, in the order in which they would go: opened ones first, then by
@@ -261,10 +261,10 @@ pub(super) fn superseded_victims(
 }
 
 /// Draws the partition back above every Pod that it has opened and that has not moved.
-pub(super) fn freeze(context: &MoveContext<'_>) -> Option<Action> {
+pub(super) fn freeze(context: &MoveContext<'_>) -> Option<PodAction> {
     let closed = closed(context.account);
     let partition = closed.max(shared(context))?;
-    Some(Action::SetStrategy { strategy: Strategy::RollingUpdate { partition } })
+    Some(PodAction::SetStrategy { strategy: Strategy::RollingUpdate { partition } })
 }
 
 /// The partition under which a set that is scaled keeps its share: as many of the ordinals that have no

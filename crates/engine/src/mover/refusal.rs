@@ -4,9 +4,9 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::MoveContext;
 use super::unready::refused_by_budget;
-use crate::explain::{Cause, Explain, Hold, ObjectName};
+use crate::explain::{Cause, Explain, Hold};
 use crate::reason::Reason;
-use crate::world::{Outcome, Pod, Refusal, RefusalSeries, Settings, UnhealthyPods};
+use crate::world::{ObjectName, Outcome, Pod, Refusal, RefusalSeries, Settings, UnhealthyPods};
 
 /// From this many failures in a row, a busy or failing API server is no longer taken for bad luck.
 const PERSISTENT: u32 = 5;

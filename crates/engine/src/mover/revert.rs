@@ -4,13 +4,13 @@
 //! recreated at the stable revision. Failing Pods go at once, the others within the budget.
 
 use super::{Move, MoveContext, Unready, UnreadyPods, victim};
-use crate::account::{PodState, Slot};
-use crate::action::Action;
+use crate::account::Slot;
+use crate::action::PodAction;
 use crate::budget;
 use crate::explain::Hold;
 use crate::inputs::{Inputs, Limits};
 use crate::traits::PartitionScope;
-use crate::world::{PodManagement, Strategy};
+use crate::world::{PodManagement, PodState, Strategy};
 
 /// Whether the workload's controller can still create Pods of an old revision.
 pub fn is_possible(inputs: &Inputs<'_>) -> bool {
@@ -28,7 +28,7 @@ pub fn next(context: &MoveContext<'_>, approved: u32) -> Move {
     let needed = workload.replicas.saturating_sub(approved);
     if surplus > 0 && partition < needed {
         let strategy = Strategy::RollingUpdate { partition: needed };
-        return Move::Act(Action::SetStrategy { strategy });
+        return Move::Act(PodAction::SetStrategy { strategy });
     }
     let candidates = candidates(context, surplus);
     // After a scale-down the workload's controller picks Pods to delete; ours would come on top.
@@ -60,7 +60,7 @@ pub fn next(context: &MoveContext<'_>, approved: u32) -> Move {
     if pods.is_empty() {
         return Move::Wait(hold.unwrap_or_else(|| budget::waiting(account)));
     }
-    Move::Act(Action::Evict { pods })
+    Move::Act(PodAction::Evict { pods })
 }
 
 /// Updated Pods below the partition that keep an OrderedReady set from creating its higher Pods. They go

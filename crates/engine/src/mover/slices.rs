@@ -7,7 +7,7 @@
 
 use super::{Move, MoveContext, Unready, UnreadyPods, batch, is_unready, partition, victim};
 use crate::account::{Account, Slot};
-use crate::action::{Action, Victim};
+use crate::action::{PodAction, Victim};
 use crate::budget;
 use crate::explain::Hold;
 use crate::inputs::Inputs;
@@ -236,7 +236,7 @@ fn closed_ones<'a, 'b>(traits: KindTraits, account: &'a Account<'b>) -> Vec<&'a 
 }
 
 /// The write that opens so many more, the last of them at this index.
-fn open(inputs: &Inputs<'_>, account: &Account<'_>, slice: usize, index: u32) -> Action {
+fn open(inputs: &Inputs<'_>, account: &Account<'_>, slice: usize, index: u32) -> PodAction {
     let replicas = inputs.facts.workload.replicas;
     let slice = u32::try_from(slice).unwrap_or(u32::MAX);
     let moved = account.moved().saturating_add(slice);
@@ -250,11 +250,11 @@ fn open(inputs: &Inputs<'_>, account: &Account<'_>, slice: usize, index: u32) ->
     // Mirror how the percentage is read: round up, but leave one of several Pods to move.
     let comes_to = |percent: u32| IntOrPercent::Percent(percent).of_deployment(replicas);
     let percent = left.filter(|percent| comes_to(*percent) == partition);
-    Action::Open { partition, percent, pods: Vec::new() }
+    PodAction::Open { partition, percent, pods: Vec::new() }
 }
 
 /// Closes what is open and has not moved.
-pub(super) fn freeze(context: &MoveContext<'_>) -> Option<Action> {
+pub(super) fn freeze(context: &MoveContext<'_>) -> Option<PodAction> {
     let MoveContext { inputs, account, .. } = *context;
     if inputs.facts.traits.holds == PartitionScope::Lowest {
         return partition::freeze(context);
@@ -264,7 +264,7 @@ pub(super) fn freeze(context: &MoveContext<'_>) -> Option<Action> {
 
 /// Under partitioned scaling, lowers the partition until Nodes without a Pod get one. It stays high enough to
 /// hold every old Pod that is alive.
-fn open_for_missing(context: &MoveContext<'_>) -> Option<Action> {
+fn open_for_missing(context: &MoveContext<'_>) -> Option<PodAction> {
     let MoveContext { inputs, account, .. } = *context;
     let workload = inputs.facts.workload;
     let own = inputs.facts.traits.partitioned_scaling?;
@@ -274,11 +274,11 @@ fn open_for_missing(context: &MoveContext<'_>) -> Option<Action> {
     let old = workload.replicas.saturating_sub(account.updated() + missing);
     // Nodes that the user's own partition left empty are filled step by step.
     let partition = old.max(own.min(workload.replicas.saturating_sub(account.target)));
-    (partition < stands).then_some(Action::Open { partition, percent: None, pods: Vec::new() })
+    (partition < stands).then_some(PodAction::Open { partition, percent: None, pods: Vec::new() })
 }
 
 /// Closes as much as is open beyond the target.
-fn draw_back(context: &MoveContext<'_>) -> Option<Action> {
+fn draw_back(context: &MoveContext<'_>) -> Option<PodAction> {
     let MoveContext { inputs, account, .. } = *context;
     let workload = inputs.facts.workload;
     let stay = match inputs.facts.traits.holds {
@@ -305,6 +305,6 @@ fn opens(account: &Account<'_>) -> u32 {
     u32::try_from(opened(account).count()).unwrap_or(u32::MAX)
 }
 
-fn set(partition: u32) -> Action {
-    Action::SetStrategy { strategy: Strategy::RollingUpdate { partition } }
+fn set(partition: u32) -> PodAction {
+    PodAction::SetStrategy { strategy: Strategy::RollingUpdate { partition } }
 }

@@ -4,13 +4,13 @@
 //! it has stayed down, and within the pace. Only a Pod that nobody expects back goes at once.
 
 use super::MoveContext;
-use crate::account::{PodState, Slot};
+use crate::account::Slot;
 use crate::budget;
-use crate::explain::{Cause, Explain, Hold, ObjectName, PodProblem};
+use crate::explain::{Cause, Explain, Hold, PodProblem};
 use crate::health::lastingly_down_at;
 use crate::inputs::Inputs;
 use crate::stranded::is_stranded;
-use crate::world::{Pod, PodManagement, PodPhase, Refusal, UnhealthyPods};
+use crate::world::{ObjectName, Pod, PodManagement, PodPhase, PodState, Refusal, UnhealthyPods};
 
 /// What may be done about an unready Pod at an old revision.
 pub(super) enum Unready {

@@ -1,8 +1,8 @@
 //! What a rollout's annotations ask for: a limit on the Pods that are down, one domain at a time, and the
 //! leaders last.
 //!
-//! A domain is a value of the label that [`UPDATE_BY`] names, such as a zone. A leader is a Pod that
-//! [`UPDATE_LAST`] selects. Neither holds a crashing Pod of an abandoned revision, so that no rule traps a
+//! A domain is a value of the label that `sluice.dev/update-by` names, such as a zone. A leader is a Pod that
+//! `sluice.dev/update-last` selects. Neither holds a crashing Pod of an abandoned revision, so that no rule traps a
 //! rollback.
 //!
 //! `domains` says which domain each Pod counts for, `sequence` sorts the Pods, `turn` says how many of the
@@ -10,12 +10,7 @@
 
 mod domains;
 mod record;
-mod rules;
 mod sequence;
 mod turn;
 
-pub use record::DomainRecord;
-pub use rules::{
-    GROUP, MAX_UNAVAILABLE, NodeAccess, Placement, UPDATE_BY, UPDATE_LAST, UpdateRules,
-};
 pub(crate) use sequence::Sequence;

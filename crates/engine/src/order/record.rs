@@ -7,8 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Sequence;
 use super::domains::is_away;
+use crate::account::Account;
 use crate::action::Victim;
-use crate::mover::MoveContext;
+use crate::inputs::{DomainRecord, Inputs};
 use crate::traits::PodNaming;
 use crate::world::Uid;
 
@@ -16,27 +17,11 @@ use crate::world::Uid;
 /// that are down, at about five bytes a Pod.
 const ALL_UP_TO: usize = 100;
 
-/// What a status remembers about domains. It is empty without the annotation `sluice.dev/update-by`.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct DomainRecord {
-    /// `domain`: the one that is being updated. It is only shown; no eviction depends on it.
-    pub current: Option<String>,
-    /// The label that the names below are values of.
-    pub label: String,
-    /// The domain in which a ready Pod was last evicted.
-    pub last: Option<String>,
-    /// The revision that this Pod was evicted for.
-    pub revision: String,
-    /// By domain, the ordinals whose Pods were last ready there.
-    pub ordinals: BTreeMap<String, BTreeSet<u32>>,
-}
-
 impl DomainRecord {
     /// The record for the status that announces `victims`.
-    pub(crate) fn after(context: &MoveContext<'_>, victims: &[Victim]) -> Self {
-        let mut sequence = Sequence::new(context);
+    pub(crate) fn after(inputs: &Inputs<'_>, account: &Account<'_>, victims: &[Victim]) -> Self {
+        let mut sequence = Sequence::new(inputs, account);
         let Some(label) = sequence.label else { return Self::default() };
-        let MoveContext { inputs, account, .. } = *context;
         let fresh = Self { label: label.to_owned(), ..Self::default() };
         let before = Some(inputs.recorded.domains).filter(|it| it.label == label).unwrap_or(&fresh);
         let mut record =

@@ -5,7 +5,6 @@ use std::cmp::Reverse;
 use super::domains;
 use crate::account::{Account, Slot};
 use crate::inputs::Inputs;
-use crate::mover::{MoveContext, Mover};
 
 /// The domains and leaders of one workload. It has neither unless Sluice chooses the Pods.
 #[derive(Debug)]
@@ -41,10 +40,9 @@ enum ByName<'a> {
 }
 
 impl<'a> Sequence<'a> {
-    pub(crate) fn new(context: &MoveContext<'a>) -> Self {
-        let MoveContext { inputs, account, .. } = *context;
+    pub(crate) fn new(inputs: &'a Inputs<'a>, account: &'a Account<'a>) -> Self {
         let (rules, record) = (inputs.facts.rules, inputs.recorded.domains);
-        let chooses = Mover::of(inputs) == Mover::Evict;
+        let chooses = inputs.chooses_pods();
         let label = rules.update_by.as_deref().filter(|_| chooses);
         // A new revision starts again at the first name.
         let rolling_back = inputs.recorded.rolling_back;

@@ -1,11 +1,14 @@
 //! How many of the ready Pods that are next may go now, and what they wait for.
 
+use super::Sequence;
 use super::domains::{is_away, present};
-use super::{NodeAccess, Sequence};
 use crate::account::Slot;
 use crate::budget;
-use crate::explain::{Cause, Explain, Hold, ObjectName, PodProblem, Remedy};
+use crate::explain::{Cause, Explain, Hold};
+use crate::inputs::NodeAccess;
+use crate::remedy::Remedy;
 use crate::traits::PodNaming;
+use crate::world::ObjectName;
 
 impl<'a> Sequence<'a> {
     /// Narrows the room that the budget leaves, and the hold if it leaves none, to the Pods whose turn it is.
@@ -38,8 +41,7 @@ impl<'a> Sequence<'a> {
         };
         if let Some(selector) = self.selector.filter(|_| self.is_leader(slot)) {
             others().find(|it| going(it) || (it.is_candidate() && !self.is_leader(it)))?;
-            let cause =
-                Cause::LeaderDown { selector: selector.to_owned(), pod: PodProblem::of_slot(slot) };
+            let cause = Cause::LeaderDown { selector: selector.to_owned(), pod: slot.problem() };
             return Some(cause.about(self.pod(slot)).remedy(Remedy::RemoveUpdateLast));
         }
         self.label?;
@@ -106,7 +108,7 @@ impl<'a> Sequence<'a> {
         let cause = Cause::LeaderWaits {
             leader: leader.name.clone(),
             selector: selector.to_owned(),
-            pod: PodProblem::of_slot(slot),
+            pod: slot.problem(),
         };
         Some(cause.about(self.pod(slot)).remedy(Remedy::RemoveUpdateLast))
     }
@@ -121,7 +123,7 @@ impl<'a> Sequence<'a> {
         let ordinals = self.inputs.facts.traits.places == PodNaming::Ordinals;
         let found_in = present(self.inputs, slot).filter(|it| ordinals && *it != domain);
         let other = self.domain(slot).or(found_in);
-        let pod = PodProblem::of_slot(slot);
+        let pod = slot.problem();
         // The end of a domain is part of every rollout, and so is a replacement that cannot be placed yet.
         let expected = slot.ready() || other.map_or(!in_trouble(slot), |it| Some(it) == self.begun);
         let since = pod.since();

@@ -3,8 +3,8 @@
 //! `cargo xtask generate` makes `docs/reference/reasons.md` from this table, so links lead from there.
 
 use super::{Effect, Section, reasons};
-use crate::explain::Remedy;
 use crate::names::names;
+use crate::remedy::Remedy;
 
 reasons! {
     "Progress" {

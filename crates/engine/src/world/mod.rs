@@ -5,16 +5,22 @@
 
 mod around;
 mod discovery;
+mod member;
+mod name;
 mod node;
 mod outcome;
+mod row;
 mod workload;
 
 use jiff::SignedDuration;
 
 pub use around::{Budget, BudgetLimit};
 pub use discovery::{Discovery, Listing, ServiceCheck};
+pub use member::MemberActivity;
+pub use name::ObjectName;
 pub use node::NodeState;
 pub use outcome::{Applied, ApplyRefused, Labelling, Outcome, Refusal, RefusalSeries};
+pub use row::{PodRow, PodState};
 pub use workload::{
     Claim, CreateFailure, Pod, PodFields, PodManagement, PodPhase, Restart, Strategy, Trouble,
     Workload,

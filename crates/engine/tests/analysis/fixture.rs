@@ -2,8 +2,8 @@
 //! to settle, so minute 9 is the first look with a full window.
 
 use engine::analysis::{
-    Answer, Baseline, Check, CheckResult, Look, Number, OnNoData, Parts, Pod, Query, Reason,
-    Routing, Rule, Series, Source, Spec, Step, Tolerance, Traffic, Verdict, Worse, judge,
+    Answer, Baseline, Check, CheckResult, CheckSource, Look, Number, OnNoData, Parts, Pod, Query,
+    Reason, Routing, Rule, Series, Spec, Step, Tolerance, Traffic, Verdict, Worse, judge,
 };
 use jiff::Timestamp;
 
@@ -31,19 +31,20 @@ pub(crate) fn number(value: f64) -> Number {
 }
 
 pub(crate) fn query(text: &str, rule: Rule) -> Check {
-    let source = Source::Query(Query { query: text.to_owned(), rule, ..Query::default() });
+    let source = CheckSource::Query(Query { query: text.to_owned(), rule, ..Query::default() });
     Check { name: "cpu".to_owned(), source, on_no_data: OnNoData::Hold, steps: Vec::new() }
 }
 
 pub(crate) fn url(text: &str) -> Check {
-    let source = Source::Url(text.to_owned());
+    let source = CheckSource::Url(text.to_owned());
     Check { name: "smoke".to_owned(), source, on_no_data: OnNoData::Hold, steps: Vec::new() }
 }
 
 /// Errors divided by requests.
 pub(crate) fn errors(rule: Rule) -> Check {
     let (query, all) = (r#"rate(a{$pods,code="500"})"#.to_owned(), "rate(a{$pods})".to_owned());
-    let source = Source::Query(Query { query, divided_by: Some(all), rule, ..Query::default() });
+    let source =
+        CheckSource::Query(Query { query, divided_by: Some(all), rule, ..Query::default() });
     Check { name: "errors".to_owned(), source, on_no_data: OnNoData::Hold, steps: Vec::new() }
 }
 

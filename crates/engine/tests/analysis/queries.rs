@@ -1,6 +1,8 @@
 //! What is read from a query, and what is sent.
 
-use engine::analysis::{Check, OnNoData, Pod, Query, Rule, Source, Spec, Variables, variables_in};
+use engine::analysis::{
+    Check, CheckSource, OnNoData, Pod, Query, Rule, Spec, Variables, variables_in,
+};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
@@ -25,7 +27,7 @@ fn ratio(query: &str, divided_by: Option<&str>) -> Query {
 }
 
 fn range_seconds(query: &str, divided_by: Option<&str>) -> f64 {
-    let source = Source::Query(ratio(query, divided_by));
+    let source = CheckSource::Query(ratio(query, divided_by));
     let check =
         Check { name: "a".to_owned(), source, on_no_data: OnNoData::Hold, steps: Vec::new() };
     Spec::default().settling(&check).as_secs_f64() - 60.0

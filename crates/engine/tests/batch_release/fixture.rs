@@ -11,7 +11,7 @@ use engine::front::batch_release::{
 };
 use engine::health::Probation;
 use engine::history::ReleaseHistory;
-use engine::order::{Placement, UpdateRules};
+use engine::inputs::{Placement, UpdateRules};
 use engine::quantity::IntOrPercent;
 use engine::traits::KindTraits;
 use engine::world::{Outcome, Pod, Settings, Strategy, Trouble, Workload};

@@ -1,7 +1,7 @@
 //! What a partition leaves to a workload's own controller, and how far that brings it: by counting, at
 //! worst, and in another way than the engine does.
 
-use engine::action::Action as PodAction;
+use engine::action::PodAction;
 use engine::front::batch_release::{Action, Mechanism, TargetWorkload, World};
 use engine::traits::{KindTraits, PartitionScope, PodNaming, ReplacementOrder};
 use engine::world::{Pod, Strategy, Uid};

@@ -1,6 +1,6 @@
 //! The promises, asked of every single decision.
 
-use engine::action::Action as PodAction;
+use engine::action::PodAction;
 use engine::front::batch_release::{
     Action, Decision, Mechanism, Phase, Target, TargetWorkload, World, decide,
 };

@@ -1,6 +1,6 @@
 //! Decisions in a line, and the helper of all tables.
 
-use engine::action::Action as PodAction;
+use engine::action::PodAction;
 use engine::front::batch_release::{Action, Decision, HoldBy, Label, Mark, Original, Phase};
 use engine::mover::canary::CanaryWrite;
 use engine::mover::replica_sets::ReplicaSetWrite;

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use engine::order::{Placement, UpdateRules};
+use engine::inputs::{Placement, UpdateRules};
 use engine::quantity::IntOrPercent;
 use engine::world::{Pod, Uid};
 use proptest::prelude::*;

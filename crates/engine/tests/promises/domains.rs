@@ -3,7 +3,7 @@
 use engine::front::statefulset_rollout::Rollback;
 use engine::front::statefulset_rollout::plan::plan;
 use engine::history::ReleaseHistory;
-use engine::order::{DomainRecord, NodeAccess};
+use engine::inputs::{DomainRecord, NodeAccess};
 use engine::world::{Pod, PodManagement};
 
 use crate::fixture::{Fixture, ago, check, moved, names, noon, ready_pod, uid, world};

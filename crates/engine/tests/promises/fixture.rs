@@ -3,17 +3,16 @@
 //! Untouched, a world is in the middle of a rollout from v1 to v2: the StatefulSet `web` stands as asked,
 //! its controller has seen it, every Pod is at v1 and has been ready for an hour.
 
-use engine::account::{PodRow, PodState};
-use engine::action::Action;
+use engine::action::PodAction;
 use engine::front::statefulset_rollout::{
-    Build, Decision, PercentRollout, Phase, Status, VersionLeak, World,
+    Build, Decision, Phase, StatefulsetRolloutInput, Status, VersionLeak, World,
 };
-use engine::order::{Placement, UpdateRules};
+use engine::inputs::{Placement, UpdateRules};
 use engine::quantity::Percent;
 use engine::reason::Reason;
 use engine::world::{
-    Applied, ApplyRefused, Claim, Discovery, Listing, Outcome, Pod, PodFields, PodPhase, Refusal,
-    ServiceCheck, Settings, Strategy, UnhealthyPods, Workload,
+    Applied, ApplyRefused, Claim, Discovery, Listing, Outcome, Pod, PodFields, PodPhase, PodRow,
+    PodState, Refusal, ServiceCheck, Settings, Strategy, UnhealthyPods, Workload,
 };
 use jiff::SignedDuration;
 
@@ -22,8 +21,8 @@ pub(crate) use crate::kubernetes::{
     ago, ahead, budget_over, noon, pod as ready_pod, seconds, trouble, uid,
 };
 
-pub(crate) fn rollout() -> PercentRollout {
-    PercentRollout {
+pub(crate) fn rollout() -> StatefulsetRolloutInput {
+    StatefulsetRolloutInput {
         namespace: "shop".into(),
         name: "web".into(),
         uid: "rollout-uid".into(),
@@ -343,7 +342,7 @@ pub(crate) fn row(pod: &Pod) -> PodRow {
 
 /// The ordinals that an action disturbs, in its order.
 pub(crate) fn moved(decision: &Decision) -> Vec<u32> {
-    let victims = decision.action.iter().flat_map(Action::victims);
+    let victims = decision.action.iter().flat_map(PodAction::victims);
     victims.map(|pod| pod.name[4..].parse().expect("web-ORDINAL")).collect()
 }
 
@@ -357,12 +356,12 @@ pub(crate) fn deed(decision: &Decision) -> String {
     };
     match &decision.action {
         None => "-".into(),
-        Some(Action::Apply { strategy: s }) => format!("apply {}", strategy(s)),
-        Some(Action::SetStrategy { strategy: s }) => format!("strategy {}", strategy(s)),
-        Some(Action::Open { partition, .. }) => format!("open {partition}"),
-        Some(Action::RestoreRevision { revision }) => format!("restore {revision}"),
-        Some(Action::Evict { .. }) => format!("evict{pods}"),
-        Some(Action::Delete { .. }) => format!("delete{pods}"),
+        Some(PodAction::Apply { strategy: s }) => format!("apply {}", strategy(s)),
+        Some(PodAction::SetStrategy { strategy: s }) => format!("strategy {}", strategy(s)),
+        Some(PodAction::Open { partition, .. }) => format!("open {partition}"),
+        Some(PodAction::RestoreRevision { revision }) => format!("restore {revision}"),
+        Some(PodAction::Evict { .. }) => format!("evict{pods}"),
+        Some(PodAction::Delete { .. }) => format!("delete{pods}"),
     }
 }
 

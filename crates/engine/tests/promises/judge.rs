@@ -1,7 +1,7 @@
 //! The promises, asked of every single decision.
 
 use engine::account::is_available;
-use engine::action::Action;
+use engine::action::PodAction;
 use engine::front::statefulset_rollout::{Decision, Phase, Status, World};
 use engine::world::{Discovery, Listing, PodManagement, ServiceCheck, Strategy, Uid, Workload};
 use jiff::Timestamp;
@@ -14,7 +14,7 @@ pub(crate) fn judge(world: &World, decision: &Decision, now: Timestamp) {
     stillness(world, decision, now);
     if let (Some(set), Some(action)) = (&world.workload, &decision.action) {
         announced(decision, action);
-        let on_delete = Action::Apply { strategy: Strategy::OnDelete };
+        let on_delete = PodAction::Apply { strategy: Strategy::OnDelete };
         let refused = *action == on_delete && set.strategy != Strategy::OnDelete;
         assert!(!refused, "an apply cannot take away a partition that stands");
         pause(world, set, action);
@@ -88,13 +88,13 @@ fn difference(one: &Status, other: &Status) -> String {
     pairs.map(|(a, b)| format!("{} / {}; ", a.trim(), b.trim())).collect()
 }
 
-fn announced(decision: &Decision, action: &Action) {
+fn announced(decision: &Decision, action: &PodAction) {
     for victim in action.victims() {
         assert!(decision.status.evicting.contains(&victim.uid), "{} unannounced", victim.name);
     }
 }
 
-fn pause(world: &World, set: &Workload, action: &Action) {
+fn pause(world: &World, set: &Workload, action: &PodAction) {
     if world.rollout.pause_requested {
         assert!(action.victims().is_empty(), "{} in a pause", action.name());
         let opened = newly_open(world, set, action);
@@ -103,15 +103,15 @@ fn pause(world: &World, set: &Workload, action: &Action) {
 }
 
 /// The old Pods that an action leaves to the StatefulSet controller and that it could not replace before.
-fn newly_open(world: &World, set: &Workload, action: &Action) -> Vec<Uid> {
+fn newly_open(world: &World, set: &Workload, action: &PodAction) -> Vec<Uid> {
     let after = match action {
-        Action::Apply { strategy } | Action::SetStrategy { strategy } => *strategy,
-        Action::Open { partition, .. } => Strategy::RollingUpdate { partition: *partition },
-        Action::RestoreRevision { .. } | Action::Evict { .. } | Action::Delete { .. } => {
+        PodAction::Apply { strategy } | PodAction::SetStrategy { strategy } => *strategy,
+        PodAction::Open { partition, .. } => Strategy::RollingUpdate { partition: *partition },
+        PodAction::RestoreRevision { .. } | PodAction::Evict { .. } | PodAction::Delete { .. } => {
             set.strategy
         }
     };
-    let new_template = matches!(action, Action::Apply { .. }) && !set.template_matches;
+    let new_template = matches!(action, PodAction::Apply { .. }) && !set.template_matches;
     let open = |strategy: Strategy, ordinal: u32| match strategy {
         Strategy::OnDelete => false,
         Strategy::RollingUpdate { partition } => ordinal >= set.first_ordinal + partition,
@@ -128,7 +128,7 @@ fn newly_open(world: &World, set: &Workload, action: &Action) -> Vec<Uid> {
 }
 
 /// What an action takes away or leaves to be taken away: victims and newly opened Pods.
-fn disturbed(world: &World, set: &Workload, action: &Action) -> Vec<Uid> {
+fn disturbed(world: &World, set: &Workload, action: &PodAction) -> Vec<Uid> {
     let mut all = newly_open(world, set, action);
     all.extend(action.victims().iter().map(|victim| victim.uid.clone()));
     all.sort();
@@ -136,8 +136,8 @@ fn disturbed(world: &World, set: &Workload, action: &Action) -> Vec<Uid> {
     all
 }
 
-fn target(world: &World, set: &Workload, decision: &Decision, action: &Action) {
-    if let Action::Apply { .. } | Action::SetStrategy { .. } = action {
+fn target(world: &World, set: &Workload, decision: &Decision, action: &PodAction) {
+    if let PodAction::Apply { .. } | PodAction::SetStrategy { .. } = action {
         // A template and what holds it come in one write: nothing may be open to it.
         let opened = newly_open(world, set, action);
         assert!(opened.is_empty(), "{} opens {opened:?}", line(decision));
@@ -145,7 +145,7 @@ fn target(world: &World, set: &Workload, decision: &Decision, action: &Action) {
     }
     let disturbed = disturbed(world, set, action);
     let partition = match (action, set.strategy) {
-        (Action::Open { partition, .. }, _) => Some(*partition),
+        (PodAction::Open { partition, .. }, _) => Some(*partition),
         (_, Strategy::RollingUpdate { partition }) => Some(partition),
         _ => None,
     };
@@ -173,7 +173,7 @@ fn target(world: &World, set: &Workload, decision: &Decision, action: &Action) {
     );
 }
 
-fn budget(world: &World, set: &Workload, action: &Action, now: Timestamp) {
+fn budget(world: &World, set: &Workload, action: &PodAction, now: Timestamp) {
     let disturbed = disturbed(world, set, action);
     let healthy = |uid: &Uid| {
         world

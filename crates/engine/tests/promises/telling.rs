@@ -1,8 +1,8 @@
 //! What the status and the notices say.
 
-use engine::account::PodState;
 use engine::front::statefulset_rollout::notice::{Topic, levels, notices_between};
 use engine::front::statefulset_rollout::{ConditionKind, Status};
+use engine::world::PodState;
 
 use crate::fixture::{ago, check, names, uid, world};
 

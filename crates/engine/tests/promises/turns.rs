@@ -1,14 +1,15 @@
 //! The members of a group disrupt Pods one member at a time.
 
-use engine::group::{Activity, Group, Member};
+use engine::group::{Group, Member};
+use engine::world::MemberActivity;
 
 use crate::fixture::{Fixture, ago, check, names, ready_pod, seconds, world};
 
-const DUE: Activity = Activity::Releasing { started: false, waiting: false };
-const AT_A_STEP: Activity = Activity::Releasing { started: true, waiting: true };
+const DUE: MemberActivity = MemberActivity::Releasing { started: false, waiting: false };
+const AT_A_STEP: MemberActivity = MemberActivity::Releasing { started: true, waiting: true };
 
 /// The rollout `web`, between `api` and `zoo`.
-fn between(api: Activity, zoo: Activity) -> Fixture {
+fn between(api: MemberActivity, zoo: MemberActivity) -> Fixture {
     let members = [("api", api), ("web", DUE), ("zoo", zoo)].map(|(name, activity)| Member {
         name: name.into(),
         activity,
@@ -30,27 +31,27 @@ fn the_turn_goes_by_name_unless_a_member_keeps_it() {
     for (api, zoo, turn) in [
         (DUE, DUE, "api"),
         (DUE, AT_A_STEP, "zoo"),
-        (Activity::Idle, Activity::Failed, "zoo"),
-        (AT_A_STEP, Activity::RollingBack, "zoo"),
+        (MemberActivity::Idle, MemberActivity::Failed, "zoo"),
+        (AT_A_STEP, MemberActivity::RollingBack, "zoo"),
     ] {
         let status = check(&between(api, zoo).unready(1), "InProgress WaitingForTurn: -").status;
         names(&status.reason, &["group shop", turn]);
         assert_eq!(status.group.unwrap().turn.unwrap(), turn);
     }
-    let status = check(&between(Activity::Idle, DUE), "InProgress Evicting: evict 3").status;
+    let status = check(&between(MemberActivity::Idle, DUE), "InProgress Evicting: evict 3").status;
     assert_eq!(status.group.unwrap().started_revision.unwrap(), "v2");
 }
 
 #[test]
 fn a_change_waits_a_moment_for_those_of_earlier_members() {
     let fresh =
-        between(Activity::Idle, DUE).with(|world| world.status.last_progress = Some(ago(1)));
+        between(MemberActivity::Idle, DUE).with(|world| world.status.last_progress = Some(ago(1)));
     check(&fresh, "InProgress WaitingForTurn: -");
 }
 
 #[test]
 fn no_healthy_pod_goes_while_another_member_has_one_down() {
-    let ours = || between(Activity::Idle, Activity::Idle);
+    let ours = || between(MemberActivity::Idle, MemberActivity::Idle);
     let down = with_zoo(ours(), |zoo| zoo.pods[0].ready_since = None);
     names(&check(&down, "InProgress GroupMemberDown: -").status.reason, &["zoo", "web-9"]);
     check(&with_zoo(ours(), |zoo| zoo.pods.clear()), "InProgress GroupMemberDown: -");

@@ -1,7 +1,8 @@
 //! A Deployment in a line, and the next write in a word.
 
+use engine::explain::ReplicaSetWait;
 use engine::mover::replica_sets::{
-    Bounds, DeploymentSizes, Next, ReplicaSet, ReplicaSetWrite, Wait, next,
+    Bounds, DeploymentSizes, Next, ReplicaSet, ReplicaSetWrite, next,
 };
 
 /// Ten replicas with surge 2 and 2 unavailable, the target 5, nothing moved yet.
@@ -55,10 +56,12 @@ pub(crate) fn say(next: &Next) -> String {
         Next::Write(ReplicaSetWrite::Create { size }) => format!("create {size}"),
         Next::Write(ReplicaSetWrite::Size { name, size }) => format!("{name} {size}"),
         Next::Write(ReplicaSetWrite::Unsaturate { name }) => format!("unsaturate {name}"),
-        Next::Wait(Wait::Paused) => "wait paused".to_owned(),
-        Next::Wait(Wait::Unseen(name)) => format!("wait unseen {name}"),
-        Next::Wait(Wait::Available { available, least }) => format!("wait {available}<={least}"),
-        Next::Wait(Wait::Surge { pods, most }) => format!("wait {pods}>={most}"),
+        Next::Wait(ReplicaSetWait::Paused) => "wait paused".to_owned(),
+        Next::Wait(ReplicaSetWait::Unseen(name)) => format!("wait unseen {name}"),
+        Next::Wait(ReplicaSetWait::Available { available, least }) => {
+            format!("wait {available}<={least}")
+        }
+        Next::Wait(ReplicaSetWait::Surge { pods, most }) => format!("wait {pods}>={most}"),
         Next::Rest => "rest".to_owned(),
     }
 }

@@ -1,7 +1,8 @@
 //! Walks with random events; each write is judged, and each walk has to come to its end.
 
+use engine::explain::ReplicaSetWait;
 use engine::mover::replica_sets::{
-    Bounds, DeploymentSizes, Next, ReplicaSet, ReplicaSetWrite, Wait, next,
+    Bounds, DeploymentSizes, Next, ReplicaSet, ReplicaSetWrite, next,
 };
 use proptest::prelude::*;
 
@@ -188,10 +189,10 @@ proptest! {
         };
         match next(&deployment) {
             Next::Write(write) => judge(&deployment, &write),
-            Next::Wait(Wait::Available { available, least }) => prop_assert!(available <= least),
-            Next::Wait(Wait::Surge { pods, most }) => prop_assert!(pods >= most),
-            Next::Wait(Wait::Paused) => prop_assert!(paused),
-            Next::Wait(Wait::Unseen(_)) => prop_assert!(false),
+            Next::Wait(ReplicaSetWait::Available { available, least }) => prop_assert!(available <= least),
+            Next::Wait(ReplicaSetWait::Surge { pods, most }) => prop_assert!(pods >= most),
+            Next::Wait(ReplicaSetWait::Paused) => prop_assert!(paused),
+            Next::Wait(ReplicaSetWait::Unseen(_)) => prop_assert!(false),
             Next::Rest => {
                 let new = deployment.new.as_ref().map_or(0, |set| set.size);
                 let old: u32 = deployment.old.iter().map(|set| set.size).sum();

@@ -1,7 +1,8 @@
 //! What the analysis is told of a step: its routing, its Pods' restarts, and what has been compared.
 
 use engine::analysis::{
-    self, Check, CheckResult, Look, OnNoData, Query, Reason, Routing, Source, Spec, Step, Verdict,
+    self, Check, CheckResult, CheckSource, Look, OnNoData, Query, Reason, Routing, Spec, Step,
+    Verdict,
 };
 use engine::checks::{CheckStatus, Reading, Watch};
 use engine::front::rollout::{StepState, World, decide};
@@ -131,7 +132,7 @@ fn a_skip_that_counted_on_a_person_does_not_end_a_step_that_was_approved_meanwhi
 
 #[test]
 fn while_the_last_stable_pod_may_come_back_the_history_can_only_fail_a_comparison() {
-    let source = Source::Query(Query::default());
+    let source = CheckSource::Query(Query::default());
     let check = Check { name: "cpu".into(), source, on_no_data: OnNoData::Hold, steps: Vec::new() };
     let spec = Spec { checks: vec![check], ..Spec::default() };
     for (result, updated, verdict) in [

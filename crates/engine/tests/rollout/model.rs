@@ -6,11 +6,11 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use engine::checkpoint::Checkpoint;
-use engine::front::Notice;
 use engine::front::rollout::{
-    Action, Decision, Evidence, OwnedRelease, Phase, ReleasePlan, RolloutSettings, Status,
-    StepRollout, StepState, UpdatedPods, WorkloadSummary, World, decide,
+    Action, Decision, Evidence, OwnedRelease, Phase, ReleasePlan, RolloutInput, RolloutSettings,
+    Status, StepState, UpdatedPods, WorkloadSummary, World, decide,
 };
+use engine::notice::Notice;
 use engine::world::Uid;
 use jiff::{SignedDuration, Timestamp};
 
@@ -59,7 +59,7 @@ type Seen = (Option<Work>, Option<Batches>);
 #[derive(Clone, Debug)]
 pub(crate) struct Cluster {
     pub(crate) now: Timestamp,
-    pub(crate) rollout: Option<StepRollout>,
+    pub(crate) rollout: Option<RolloutInput>,
     pub(crate) status: Status,
     pub(crate) work: Option<Work>,
     pub(crate) batches: Option<Batches>,
@@ -89,7 +89,7 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
-    pub(crate) fn new(replicas: usize, rollout: StepRollout) -> Self {
+    pub(crate) fn new(replicas: usize, rollout: RolloutInput) -> Self {
         let work = Work {
             template: 1,
             pods: vec![1; replicas],

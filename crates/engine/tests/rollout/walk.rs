@@ -1,6 +1,6 @@
 //! Walks over the small cluster with random events, every decision judged.
 
-use engine::front::rollout::{Pause, Phase, Step, StepRollout, StepState};
+use engine::front::rollout::{Pause, Phase, RolloutInput, Step, StepState};
 use engine::quantity::IntOrPercent::{Int, Percent};
 use proptest::prelude::*;
 
@@ -47,8 +47,8 @@ fn plan(which: usize) -> Vec<Step> {
     }
 }
 
-fn rollout(which: usize) -> StepRollout {
-    StepRollout {
+fn rollout(which: usize) -> RolloutInput {
+    RolloutInput {
         finalizer: false,
         marked_hash: None,
         steps: Ok(plan(which)),
@@ -58,7 +58,7 @@ fn rollout(which: usize) -> StepRollout {
 }
 
 pub(crate) fn apply(cluster: &mut Cluster, event: Event) {
-    let rollout = |cluster: &mut Cluster, change: &dyn Fn(&mut StepRollout)| {
+    let rollout = |cluster: &mut Cluster, change: &dyn Fn(&mut RolloutInput)| {
         if let Some(rollout) = &mut cluster.rollout {
             change(rollout);
             rollout.generation += 1;

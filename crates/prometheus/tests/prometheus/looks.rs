@@ -1,7 +1,9 @@
 //! Which samples a look asks for, and in how many requests.
 
+use std::sync::Arc;
+
 use engine::analysis::{
-    Answer, Baseline, Number, Query, Rule, Source, Spec, Tolerance, Variables, Worse,
+    Answer, Baseline, CheckSource, Number, Query, Rule, Spec, Tolerance, Variables, Worse,
 };
 use fakeservices::{Outage, Service, Services};
 use outbound::Client;
@@ -10,7 +12,7 @@ use prometheus::{Cluster, History, Prometheus, Sources, latest_look, next_look_d
 use crate::{START, ask, ask_about, ratio, spec, step, time};
 
 fn query(text: &str, rule: Rule) -> Spec {
-    spec(Source::Query(Query { query: text.to_owned(), rule, ..Query::default() }))
+    spec(CheckSource::Query(Query { query: text.to_owned(), rule, ..Query::default() }))
 }
 
 fn comparison(text: &str) -> Spec {
@@ -32,10 +34,10 @@ impl Stage {
             services.prometheus.set(metric, |sample| Some(sample.at as f64));
         }
         let url = services.url.parse().expect("a URL");
-        let prometheus = Some(Prometheus::new(Client::over(services.router()), url));
+        let prometheus = Arc::new(Prometheus::new(Client::over(services.router()), url));
         Self {
             services,
-            sources: Sources { prometheus, ..Sources::default() },
+            sources: Sources { metrics: Some(prometheus), ..Sources::default() },
             history: History::default(),
         }
     }
@@ -173,7 +175,7 @@ async fn a_cluster_without_a_name_holds_the_checks_that_need_one() {
     for (label, spec, is_held) in [
         (None, comparison("cpu{$pods}"), false),
         (None, ratio("cpu{$pods}", "rss{$pods,site='$cluster'}"), true),
-        (None, spec(Source::Url("http://$cluster.invalid".into())), true),
+        (None, spec(CheckSource::Url("http://$cluster.invalid".into())), true),
         (Some("site"), comparison("cpu{$pods}"), true),
         (Some("site"), query("sum(cpu)", Rule::Max(Number::ZERO)), false),
     ] {

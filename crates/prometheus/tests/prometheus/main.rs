@@ -1,6 +1,7 @@
 //! The crate against fakes, in virtual time, and against VictoriaMetrics.
 
 mod looks;
+mod provider;
 mod ratios;
 mod requests;
 mod urls;
@@ -8,7 +9,7 @@ mod victoria;
 
 use std::collections::BTreeMap;
 
-use engine::analysis::{Answer, Check, OnNoData, Pod, Query, Source, Spec, Step, Variables};
+use engine::analysis::{Answer, Check, CheckSource, OnNoData, Pod, Query, Spec, Step, Variables};
 use jiff::Timestamp;
 use prometheus::{History, Question, Sources};
 
@@ -20,7 +21,7 @@ fn time(seconds: i64) -> Timestamp {
 }
 
 /// One check named `one`, and a look each minute.
-fn spec(source: Source) -> Spec {
+fn spec(source: CheckSource) -> Spec {
     let check =
         Check { name: "one".to_owned(), source, on_no_data: OnNoData::Hold, steps: Vec::new() };
     Spec { checks: vec![check], ..Spec::default() }
@@ -28,7 +29,7 @@ fn spec(source: Source) -> Spec {
 
 fn ratio(numerator: &str, denominator: &str) -> Spec {
     let (query, divided_by) = (numerator.to_owned(), Some(denominator.to_owned()));
-    spec(Source::Query(Query { query, divided_by, ..Query::default() }))
+    spec(CheckSource::Query(Query { query, divided_by, ..Query::default() }))
 }
 
 /// `web-0` of so many Pods is updated.

@@ -7,7 +7,7 @@ use axum::Router;
 use axum::body::Body;
 use axum::extract::Path;
 use axum::routing::get;
-use engine::analysis::{Answer, Source};
+use engine::analysis::{Answer, CheckSource};
 use http::StatusCode;
 use outbound::Client;
 use prometheus::{History, Sources, Urls};
@@ -26,7 +26,7 @@ async fn call(url: &str) -> (Answer, u32) {
     let client = Client::over(Router::new().route("/web/r2/{status}", get(answer)));
     let allowed = vec!["shop.invalid:80".parse().expect("a host")];
     let sources = Sources { urls: Some(Urls::new(client, allowed)), ..Sources::default() };
-    let spec = spec(Source::Url(url.to_owned()));
+    let spec = spec(CheckSource::Url(url.to_owned()));
     let answer = ask(&sources, &spec, 3, START + 60, &mut History::default()).await;
     (answer, calls.load(Ordering::Relaxed))
 }

@@ -3,15 +3,14 @@
 use bedrock::ATTEMPT_ANNOTATION;
 use engine::Named;
 use engine::checks::CheckStatus;
-use engine::front::rollout::{self, StepState};
+use engine::front::rollout;
 use engine::front::statefulset_rollout::{self, ConditionKind};
 use engine::reason::Reason;
-use engine::world::PodState;
 use resources::group::GroupStatus;
-use resources::progress::{
-    Condition, PodProgress, RolloutProgress, StatefulsetRolloutProgress, Stranded,
-};
+use resources::progress::{Condition, RolloutProgress, StatefulsetRolloutProgress, Stranded};
 use serde_json::Value;
+use view::grid::Colour;
+use view::state::RolloutState;
 
 use super::metadata::time;
 use super::{LiveCondition, LiveMetadata, LiveObject, ObjectKind, PodSet, items, number, text};
@@ -26,6 +25,8 @@ pub struct RolloutCommon {
     /// The id of the attempt that wrote it.
     pub attempt: Option<Box<str>>,
     pub paused: bool,
+    /// What its status reports.
+    pub state: RolloutState,
     /// `spec.percent`, or the size of the current step unless that is a number of Pods.
     pub percent: Option<u8>,
     /// An operator has written a phase.
@@ -63,8 +64,8 @@ pub struct LiveStatefulsetRollout {
     pub set: PodSet,
     /// Its template may be a rejected one, although the StatefulSet has the stable one.
     pub holds_rejected: bool,
-    /// The letter of each Pod, as in [`crate::model::PodGrid`].
-    pub letters: Box<str>,
+    /// The colour of each Pod.
+    pub colours: Box<[Colour]>,
     pub leaked: Box<[String]>,
     /// The domain that is being updated.
     pub domain: Option<Box<str>>,
@@ -81,7 +82,6 @@ pub struct LiveRollout {
     pub steps: Box<[Option<u8>]>,
     /// The current step, from 1.
     pub step: Option<i64>,
-    pub step_state: Option<StepState>,
     /// The generation of the Deployment that the status is about.
     pub workload_generation: Option<i64>,
 }
@@ -168,6 +168,10 @@ impl LiveObject for LiveStatefulsetRollout {
                 metadata,
                 attempt: text(&spec["bapi"]["stageId"]).or_else(|| attempt(object)),
                 paused: spec["pauseRequested"] == true,
+                state: RolloutState::of_statefulset_rollout(
+                    &progress,
+                    spec["percent"].as_i64().unwrap_or(100),
+                ),
                 // The default, also under a CRD that does not fill it in.
                 percent: number(&spec["percent"]).or(Some(100)),
                 has_phase: progress.phase.is_some(),
@@ -184,7 +188,7 @@ impl LiveObject for LiveStatefulsetRollout {
             stopped: stopped.filter(|it| it.known_reason() != Some(Reason::Completed)).map(problem),
             set,
             holds_rejected: object["status"]["rejected"]["held"] == true,
-            letters: progress.pods.iter().map(letter).collect(),
+            colours: progress.pods.iter().map(Colour::of_reported).collect(),
             leaked: leaked.map(|pod| pod.name.clone()).collect(),
             domain: progress.domain.as_deref().map(Box::from),
         }
@@ -210,6 +214,8 @@ impl LiveObject for LiveRollout {
                 metadata,
                 attempt: attempt(object),
                 paused: spec["strategy"]["paused"] == true,
+                // A release treats every pause of a step as the end of a phase.
+                state: RolloutState::of_status(&progress, false, None, None),
                 // After the last step, all Pods are updated.
                 percent: current.map_or(Some(100), |(_, percent)| *percent),
                 has_phase: progress.phase.is_some(),
@@ -227,7 +233,7 @@ impl LiveObject for LiveRollout {
             stuck: progress.stuck().map(problem),
             steps,
             step: progress.step(),
-            step_state: progress.step_state(),
+
             workload_generation: progress.canary.and_then(|it| it.observed_workload_generation),
         }
     }
@@ -278,17 +284,6 @@ fn stable_revision(rollout: &Value) -> Option<Box<str>> {
 fn compares_with_finished(rollout: &Value) -> bool {
     let status = &rollout["status"];
     items(&status["history"]["finished"]).any(|it| *it == status["check"]["stableRevision"])
-}
-
-fn letter(pod: &PodProgress) -> char {
-    use PodState::*;
-    match pod.known_state() {
-        Some(Broken | OldUnready) => 'b',
-        _ if pod.leaked => 'l',
-        Some(Updated) => 'n',
-        Some(Old) => 'o',
-        Some(Evicting | Terminating | Recreating | Missing | Starting) | None => 'm',
-    }
 }
 
 fn slack_url(rollout: &Value) -> Option<Box<str>> {

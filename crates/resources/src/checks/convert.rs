@@ -1,6 +1,6 @@
 //! From a `RolloutCheck` to the engine's spec.
 
-use engine::analysis::{self, Check, Number, Query, Rule, Source, Spec, Tolerance};
+use engine::analysis::{self, Check, CheckSource, Number, Query, Rule, Spec, Tolerance};
 
 use super::preset::{Preset, RANGE_SECONDS};
 use super::{CheckSpec, OnNoData, RolloutCheckSpec, Worse};
@@ -16,10 +16,10 @@ impl RolloutCheckSpec {
     /// The checks for display, with the queries behind the presets.
     pub fn expanded_checks(&self) -> Vec<CheckSpec> {
         let expanded = |(written, check): (&CheckSpec, Check)| match check.source {
-            Source::Query(Query { query, divided_by, .. }) => {
+            CheckSource::Query(Query { query, divided_by, .. }) => {
                 CheckSpec { query: Some(query), divided_by, ..written.clone() }
             }
-            Source::Url(_) => written.clone(),
+            CheckSource::Url(_) => written.clone(),
         };
         self.checks.iter().zip(self.with_defaults().checks).map(expanded).collect()
     }
@@ -39,8 +39,8 @@ impl RolloutCheckSpec {
 
     fn check(&self, check: &CheckSpec, shared: &Spec) -> Check {
         let source = match &check.url {
-            Some(url) => Source::Url(url.trim().to_owned()),
-            None => Source::Query(self.query(check, shared)),
+            Some(url) => CheckSource::Url(url.trim().to_owned()),
+            None => CheckSource::Query(self.query(check, shared)),
         };
         let on_no_data = match check.on_no_data.unwrap_or_default() {
             OnNoData::Hold => analysis::OnNoData::Hold,

@@ -117,6 +117,12 @@ impl StatefulsetRolloutProgress {
         self.conditions.if_true(ConditionKind::Blocked)
     }
 
+    /// Whether the release needs more than `percent` to end. Leaks do not replace that.
+    pub fn is_partial(&self, percent: i64) -> bool {
+        let counts = self.counts.unwrap_or_default();
+        percent < 100 && (self.unfinished || counts.updated.max(counts.target) < counts.replicas)
+    }
+
     /// The Pods that are in this state.
     pub fn pods_in(&self, state: PodState) -> impl Iterator<Item = &PodProgress> {
         self.pods.iter().filter(move |pod| pod.known_state() == Some(state))

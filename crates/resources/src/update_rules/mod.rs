@@ -9,7 +9,7 @@ pub(crate) mod validate;
 
 use std::collections::BTreeMap;
 
-pub use engine::order::{GROUP, MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST};
+pub use engine::annotation::{GROUP, MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST};
 use engine::quantity::IntOrPercent;
 use serde_json::Value;
 
@@ -85,7 +85,7 @@ impl UpdateRules {
     }
 }
 
-impl From<&UpdateRules> for engine::order::UpdateRules {
+impl From<&UpdateRules> for engine::inputs::UpdateRules {
     fn from(rules: &UpdateRules) -> Self {
         Self {
             max_unavailable: rules.max_unavailable,

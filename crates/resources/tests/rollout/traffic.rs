@@ -1,7 +1,7 @@
 //! Traffic routing and the styles: what is read, what is refused, and what the status keeps.
 
 use engine::front::Style;
-use engine::front::rollout::{Status, StepRollout};
+use engine::front::rollout::{RolloutInput, Status};
 use engine::traffic::{
     CanaryPods, IngressClass, IngressTarget, Routing, Split, Targets, TrafficStatus,
 };
@@ -47,7 +47,7 @@ fn errors(object: &Value, workload: Option<&Value>) -> Vec<Finding> {
 
 /// What the engine gets of a Rollout that is valid in both versions.
 #[track_caller]
-fn accept(object: &Value) -> StepRollout {
+fn accept(object: &Value) -> RolloutInput {
     for version in [Version::V1alpha1, Version::V1beta1] {
         assert_eq!(errors(&convert(object, version).unwrap(), None), []);
     }

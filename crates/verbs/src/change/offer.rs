@@ -3,16 +3,16 @@
 //! The token is compared with the very objects that the verb decides on, and its write carries their
 //! resourceVersion. So nothing that was changed in between gets approved or rolled back unseen.
 
+use cluster::Front;
 use engine::front::statefulset_rollout::Phase;
 use engine::quantity::Percent;
 use engine::reason::Reason;
 use engine::remedy::Remedy;
 use resources::progress::{RolloutProgress, StatefulsetRolloutProgress};
-use view::RolloutAction;
 use view::check::CheckView;
 use view::state::kept_after_rollback;
 use view::warning::Warning;
-use view::{Activity, Summary, rejected};
+use view::{Activity, RolloutAction, Summary, rejected};
 
 use super::rollback::moves;
 use super::{
@@ -24,7 +24,7 @@ use crate::name::RolloutName;
 use crate::patch::PatchRequest;
 use crate::permission::Permission;
 use crate::shown::ShownRollout;
-use crate::{RefusalReason, Session, VerbError, group};
+use crate::{RefusalReason, Session, VerbError};
 
 /// An action that applies now.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -129,16 +129,17 @@ fn propose(
     press: Press<'_>,
     operator_down: bool,
 ) -> Result<Proposal, VerbError> {
-    let (found, listed) = (&seen.found, seen.listed());
+    let (found, summary) = (&seen.found, seen.summary());
+    let has_percent = summary.front == Front::StatefulsetRollout;
     let refuse = |message| found.refuse(RefusalReason::WrongState, message);
-    let before = listed.summary.progress();
+    let before = summary.progress();
     let mut after = before.clone();
-    let check = listed.summary.check().filter(|it| it.status.is_open());
-    let edit = match (press.action, &listed.summary) {
+    let check = summary.check.as_ref().filter(|it| it.status.is_open());
+    let edit = match (press.action, &summary) {
         (RolloutAction::Rollback, summary) => {
-            return roll_back(seen, summary.version(), operator_down);
+            return roll_back(seen, &summary.version, operator_down);
         }
-        (RolloutAction::Approve, RolloutSummary::StatefulsetRollout(it)) => {
+        (RolloutAction::Approve, it) if has_percent => {
             // Old Pods that are down may be why the new version is wanted.
             let has_arrived = it.current && it.phase == Phase::Done && !it.has_broken_pods;
             let waits = has_arrived && it.blocked.is_none() && it.is_partial;
@@ -149,10 +150,10 @@ fn propose(
             percent::decide(found, press.percent, check)?
         }
         // The step that waits may still be that of the template before.
-        (RolloutAction::Approve | RolloutAction::SkipChecks, summary) if !is_seen(summary) => {
+        (RolloutAction::Approve | RolloutAction::SkipChecks, summary) if !summary.current => {
             return refuse("has a change that the operator has not seen yet");
         }
-        (RolloutAction::Approve, _) if listed.activity == Activity::Stuck => {
+        (RolloutAction::Approve, _) if summary.activity() == Activity::Stuck => {
             return refuse("is stuck, and an approval does not get past that");
         }
         (RolloutAction::Approve, _) => {
@@ -178,13 +179,13 @@ fn propose(
             checks::skip(found, press.note, None, None)?
         }
         (RolloutAction::Retry, summary) if check.is_some_and(|it| it.status.has_failed()) => {
-            let Some(failed) = check.filter(|it| it.has_failed() && is_seen(summary)) else {
+            let Some(failed) = check.filter(|it| it.has_failed() && summary.current) else {
                 return refuse("has a change that the operator has not seen yet");
             };
             checks::retry(found, failed)
         }
         (RolloutAction::Retry, _) if !may_retry(&seen.facts) => return refuse("has not failed"),
-        (RolloutAction::Retry, RolloutSummary::StatefulsetRollout(it)) if it.rejected.is_none() => {
+        (RolloutAction::Retry, it) if has_percent && it.rejected.is_none() => {
             reworded(retry::decide(found, None, press.seed)?, "starts again with the same template")
         }
         (RolloutAction::Retry, _) => retry::decide(found, seen.workload(), press.seed)?,
@@ -231,22 +232,12 @@ fn roll_back(seen: &ShownRollout, from: &str, operator_down: bool) -> Result<Pro
     proposal(plan.writes, message, &plan.to.version)
 }
 
-/// Whether the status is about the present spec and template.
-fn is_seen(summary: &RolloutSummary) -> bool {
-    match summary {
-        RolloutSummary::StatefulsetRollout(it) => it.current,
-        RolloutSummary::Rollout(it) => it.current,
-        RolloutSummary::BatchRelease(_) => true,
-    }
-}
-
-fn is_under_way(summary: &RolloutSummary) -> bool {
-    match summary {
-        RolloutSummary::StatefulsetRollout(it) => {
+fn is_under_way(it: &Summary) -> bool {
+    match it.front {
+        Front::StatefulsetRollout => {
             !it.current || it.phase == Phase::Pending || it.phase == Phase::InProgress
         }
-        RolloutSummary::Rollout(it) => it.state.is_in_progress(),
-        RolloutSummary::BatchRelease(it) => !it.is_completed(),
+        Front::Rollout | Front::BatchRelease => it.state.is_in_progress(),
     }
 }
 

@@ -10,13 +10,14 @@ use resources::progress::BatchReleaseProgress;
 use serde_json::Value;
 use view::warning::Warning;
 
+use super::Note;
 use crate::Session;
 use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;
 
 /// The warning Events of a namespace, and the worst problem of a workload's Pods.
 #[derive(Default)]
-pub(super) struct Evidence {
+pub(crate) struct Evidence {
     events: Vec<CachedEvent>,
     pub(super) problem: Option<Box<PodProblem>>,
     /// Whether a Pod of the update revision cannot start. A failed probe is not enough: that is normal at first.
@@ -27,7 +28,7 @@ pub(super) struct Evidence {
 
 impl Evidence {
     /// Reads the Events if they can matter, and attaches them to the workload's Pods.
-    pub(super) async fn read(
+    pub(crate) async fn read(
         session: &Session,
         found: &FoundRollout,
         workload: Option<&mut WorkloadFacts>,
@@ -97,37 +98,32 @@ impl Evidence {
     }
 
     /// The last edit of a StatefulSet that the operator reverted, unless the rollout was changed since.
-    pub(super) fn reverted_edit(&self, found: &FoundRollout) -> Option<String> {
+    pub(super) fn reverted_edit(&self, found: &FoundRollout) -> Option<Note> {
         let about = self.events.iter().filter(|it| found.raw["metadata"]["uid"] == it.object.uid);
         let event = about.filter(|it| it.reason == "ChangeReverted").max_by_key(|it| it.last)?;
         let changed = last_writer(&found.raw, "/f:spec").map(|(at, _)| at);
         let at = event.last.filter(|at| Some(*at) >= changed)?;
-        Some(format!("at {at:.0}: {}", event.message))
+        Some(Note::Reverted { at, message: event.message.clone() })
     }
 }
 
 /// A note if the workload was scaled during its release.
-pub(super) fn scaling(workload: &WorkloadFacts, release: Option<&Value>) -> Option<String> {
+pub(super) fn scaling(workload: &WorkloadFacts, release: Option<&Value>) -> Option<Note> {
     let (from, to) =
         (BatchReleaseProgress::read(release?).ok()?.initial_replicas?, workload.replicas());
-    let effect = if to == 1 {
-        "a partial step keeps the last Pod at the stable revision"
-    } else {
-        "the steps follow the new size"
-    };
-    (from != to).then(|| format!("scaled from {from} to {to} during this release; {effect}"))
+    (from != to).then_some(Note::Scaled { from, to })
 }
 
 /// A note on the tool that wrote the template, which tells a manual edit from a pipeline's.
-pub(super) fn author(workload: &WorkloadFacts) -> Option<String> {
+pub(super) fn author(workload: &WorkloadFacts) -> Option<Note> {
     let (at, manager) = last_writer(&workload.raw, "/f:spec/f:template")?;
-    Some(format!("last changed by {} at {at:.0}", event::one_line(manager)))
+    Some(Note::Changed { by: event::one_line(manager), at })
 }
 
 /// A note that points to the release platform which launched the rollout.
-pub(super) fn launch(found: &FoundRollout) -> Option<String> {
+pub(super) fn launch(found: &FoundRollout) -> Option<Note> {
     let url = found.raw["metadata"]["annotations"][resources::slack::RELEASE_URL].as_str()?;
-    Some(format!("launched from {} (prefer to promote or roll back there)", event::one_line(url)))
+    Some(Note::Launched { url: event::one_line(url) })
 }
 
 /// Of the field managers that own something below `field`, the one that wrote last.

@@ -4,31 +4,28 @@
 mod evidence;
 mod fleet;
 mod next;
+mod note;
 mod traffic;
 
-use engine::front::statefulset_rollout::ConditionKind;
 use engine::reason::Reason;
 use engine::remedy::Remedy;
-use resources::progress::{RolloutProgress, StatefulsetRolloutProgress};
+use resources::progress::RolloutProgress;
 use serde::Serialize;
 use serde_json::json;
 use view::blocked::Blocked;
-use view::state::kept_after_rollback;
-use view::state::{AfterChecks, RolloutState};
+use view::state::{AfterChecks, RolloutState, kept_after_rollback};
 use view::{Summary, rejected};
 
-use self::evidence::Evidence;
 use self::next::NextSteps;
-
-use crate::detail::rollout::RolloutView;
-use crate::detail::statefulset_rollout::StatefulsetRolloutView;
 use crate::facts::StatefulsetRolloutFacts;
 use crate::facts::revision::Revision;
 use crate::facts::rollout::RolloutFacts;
 use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;
-use crate::operator::operator_silence;
-use crate::{Session, group, patch};
+use crate::patch;
+
+pub(crate) use evidence::Evidence;
+pub use note::Note;
 
 const GIVE_UP_TURN: &str =
     "pass the turn on (first abort the members that have the same bad change)";
@@ -41,7 +38,7 @@ pub struct Diagnosis {
     pub cause: Option<String>,
     /// What others did to the workload, such as scaling or editing it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub notes: Vec<String>,
+    pub notes: Vec<Note>,
     /// Alternatives, the recommended one first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub next: Vec<NextStep>,
@@ -55,18 +52,14 @@ pub struct NextStep {
     pub command: String,
 }
 
-/// The diagnosed view of a StatefulsetRollout.
-pub async fn statefulset_rollout(
-    session: &Session,
+/// Diagnoses a StatefulsetRollout.
+pub(crate) fn of_statefulset_rollout(
     found: &FoundRollout,
-    facts: &mut StatefulsetRolloutFacts,
-) -> StatefulsetRolloutView {
-    let evidence = Evidence::read(session, found, facts.workload.as_mut()).await;
-    let mut view = StatefulsetRolloutView::of(facts);
-    let all = &mut view.summary;
-    all.warnings.extend(operator_silence(session, &found.namespace).await);
-    let status = StatefulsetRolloutProgress::of(&facts.rollout);
-    let reason = status.reason();
+    facts: &StatefulsetRolloutFacts,
+    all: &Summary,
+    evidence: &Evidence,
+) -> Diagnosis {
+    let reason = all.reason;
     let remedy = reason.and_then(Reason::remedy);
     let reverted = evidence.reverted_edit(found);
 
@@ -89,7 +82,7 @@ pub async fn statefulset_rollout(
             && evidence.problem.is_none() =>
         {
             let command = format!("{} --percent 100", found.command("approve"));
-            let why = match all.updated_replicas < all.replicas {
+            let why = match all.updated_replicas < i64::from(all.replicas) {
                 true => "update all remaining Pods (a lower percentage works too)",
                 false => "make the version that all Pods run the stable one",
             };
@@ -133,57 +126,51 @@ pub async fn statefulset_rollout(
     }
     if let Some(workload) = &facts.workload {
         next.unblock(reason, workload);
-        next.outside(&found.argument(), reason, &status.details, workload);
+        next.outside(&found.argument(), reason, &all.details, workload);
         let (history, current) = (facts.history(), facts.current());
         if current != facts.stable() {
-            next.abort(workload, &history, current, is_failure(reason, &evidence));
+            next.abort(workload, &history, current, is_failure(reason, evidence));
         } else if evidence.has_error() {
             next.undo(workload, &history, current);
         }
-        next.inspect(workload, &evidence);
-        next.lift(&found.argument(), reason, &status.details, workload);
+        next.inspect(workload, evidence);
+        next.lift(&found.argument(), reason, &all.details, workload);
     }
     if remedy == Some(Remedy::RollBackOrRetry) && facts.held().is_none() {
         next.advance("try again once the cause is fixed", "retry");
     }
     next.checks(all.check.as_ref());
     next.rejected();
-    let rolling_back = status
-        .conditions
-        .get(ConditionKind::RolledBack)
+    let rolling_back = all
+        .rollback
+        .clone()
         .filter(|_| !matches!(reason, Some(Reason::RolledBack | Reason::RevisionRejected)));
     let blocked = all.blocked.as_ref().map_or("", |it| it.message.as_str());
-    let reported = format!("{} {blocked}", all.reason);
-    view.diagnosis = Diagnosis {
+    let reported = format!("{} {blocked}", all.message);
+    Diagnosis {
         cause: evidence.cause(
             &reported,
-            &status.details,
+            &all.details,
             reason == Some(Reason::Completed),
             &all.warnings,
         ),
         notes: reverted
             .into_iter()
-            .chain(rolling_back.map(|it| it.message.clone()))
-            .chain(rejected::note(&found.raw))
+            .chain(rolling_back.map(Note::RollingBack))
+            .chain(Note::of_rejection(all))
             .chain(evidence::launch(found))
             .collect(),
         next: next.finish(),
-    };
-    view
+    }
 }
 
-/// The diagnosed view of a Rollout.
-pub async fn rollout(
-    session: &Session,
+/// Diagnoses a Rollout, and makes the remedy of its summary exact.
+pub(crate) fn of_rollout(
     found: &FoundRollout,
-    facts: &mut RolloutFacts,
-) -> RolloutView {
-    let evidence = Evidence::read(session, found, facts.workload.as_mut()).await;
-    let mut view = RolloutView::of(facts);
-    let status = RolloutProgress::of(&facts.rollout);
-    let all = &mut view.summary;
-    all.warnings.extend(operator_silence(session, &found.namespace).await);
-
+    facts: &RolloutFacts,
+    all: &mut Summary,
+    evidence: &Evidence,
+) -> Diagnosis {
     let mut next = NextSteps::new(found, &all.warnings);
     // Argo Rollouts has a kind of the same name.
     let rollout = format!("rollouts.rollouts.kruise.io/{}", found.name);
@@ -212,15 +199,15 @@ pub async fn rollout(
     }
     next.traffic(&rollout, &facts.rollout, all);
     let reported = all.blocked.as_ref().map_or(&all.waits_for, |it| &it.message).clone();
-    let mut notes: Vec<String> =
-        evidence::launch(found).into_iter().chain(rejected::note(&found.raw)).collect();
+    let mut notes: Vec<Note> =
+        evidence::launch(found).into_iter().chain(Note::of_rejection(all)).collect();
     if let Some(workload) = &facts.workload {
         let reason = all.blocked.as_ref().and_then(Blocked::known_reason);
         next.unblock(reason, workload);
-        next.outside(&rollout, reason, &status.details, workload);
+        next.outside(&rollout, reason, &all.details, workload);
         let (history, current) = (facts.history(), workload.revision_of(workload.template()));
         if all.state.is_in_progress() {
-            next.abort(workload, &history, current, is_failure(reason, &evidence));
+            next.abort(workload, &history, current, is_failure(reason, evidence));
             if reason == Some(Reason::NodesLost) {
                 next.advance("accept the loss of those Nodes, if it is meant", "retry");
             } else {
@@ -237,13 +224,13 @@ pub async fn rollout(
         {
             next.undo(workload, &history, current);
         }
-        next.inspect(workload, &evidence);
-        next.lift(&rollout, reason, &status.details, workload);
+        next.inspect(workload, evidence);
+        next.lift(&rollout, reason, &all.details, workload);
     }
     next.leave_routing(&facts.rollout, all);
     next.checks(all.check.as_ref());
     next.rejected();
-    if kept_after_rollback(&status).is_some() {
+    if kept_after_rollback(&RolloutProgress::of(&facts.rollout)).is_some() {
         next.advance(GIVE_UP_TURN, "retry");
     }
     if all.paused && all.blocked.is_some() {
@@ -254,41 +241,34 @@ pub async fn rollout(
     match all.state {
         // No command helps here, so the remedy is in words.
         RolloutState::Unseen | RolloutState::Held | RolloutState::NoWorkload => {
-            notes.extend(all.remedy.clone());
+            notes.extend(all.remedy.clone().map(Note::Remedy));
         }
         RolloutState::Approval(_) | RolloutState::TimedPause(..) | RolloutState::Paused(_) => {
             all.remedy = next.first().map(|it| it.command.clone());
         }
         _ => {}
     }
-    view.diagnosis = Diagnosis {
+    Diagnosis {
         cause: evidence.cause(
             &reported,
-            &status.details,
+            &all.details,
             all.state == RolloutState::Healthy,
             &all.warnings,
         ),
         notes,
         next,
-    };
-    view
+    }
 }
 
-/// The diagnosed summary of a standalone BatchRelease.
-pub async fn batch_release(
-    session: &Session,
-    found: &FoundRollout,
-    mut all: BatchSummary,
-) -> BatchSummary {
-    all.warnings.extend(operator_silence(session, &found.namespace).await);
+/// Diagnoses a BatchRelease that no Rollout owns.
+pub(crate) fn of_batch_release(found: &FoundRollout, all: &Summary) -> Diagnosis {
     let mut next = NextSteps::new(found, &all.warnings);
     if patch::is_release_paused(found) {
         next.advance("resume", "resume");
-    } else if all.waits() {
-        next.advance(&format!("approve batch {}", all.batch), "approve");
+    } else if let RolloutState::Approval(batch) = all.state {
+        next.advance(&format!("approve batch {batch}"), "approve");
     }
-    all.diagnosis.next = next.finish();
-    all
+    Diagnosis { next: next.finish(), ..Diagnosis::default() }
 }
 
 /// Whether the Pods or the reason blame the new version, so that the remedy includes a rollback.

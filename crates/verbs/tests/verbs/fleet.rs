@@ -12,6 +12,7 @@ use verbs::find::find;
 use verbs::name::{RolloutName, object};
 use verbs::observe::Observation;
 use verbs::shown::ShownRollout;
+use view::Summary;
 use view::wait::{Goal, WaitState};
 use view::{Activity, ListedRollout, RolloutAction};
 
@@ -86,7 +87,9 @@ async fn holds_from_outside_lead_to_their_source_and_only_blocks_are_stuck() {
         assert!(next[0].starts_with(first), "{next:?}");
         assert_eq!(next[1].contains("sluice.dev/group-"), message.contains("group"), "{next:?}");
         assert_eq!(view["group"], json!({"name": "db", "turn": "db-a"}));
-        let listed = ListedRollout::of_percent(&serde_json::from_value(rollout).unwrap(), None);
+        let listed = ListedRollout::from(Summary::of_statefulset_rollout(
+            &serde_json::from_value(rollout).unwrap(),
+        ));
         assert_eq!(listed.activity == Activity::Stuck, since.is_some());
         assert_eq!(listed.since.map(|it| it.to_string()).as_deref(), since);
     }
@@ -112,7 +115,7 @@ async fn a_wait_does_without_stranded_pods_and_without_no_others() {
             let seen = Observation::at(&session, &found, &[goal]).await.unwrap();
             let says_so = matches!(&seen.verdict, WaitState::Reached(it) if it.ends_with("1 down because of Nodes"));
             assert_eq!(says_so, expected, "{:?}", seen.verdict);
-            assert_eq!(seen.summary.warnings()[0].message, STRANDED);
+            assert_eq!(seen.summary.warnings[0].message, STRANDED);
             if expected {
                 let approved = apply(&session, &name("web"), RolloutVerb::ApproveUnlessIdle).await;
                 assert_eq!(approved.unwrap().warnings[0].message, STRANDED);
@@ -144,12 +147,11 @@ async fn an_abort_and_a_retry_after_a_rollback_pass_the_turn_on() {
         [(web::rollout(), RolloutVerb::Abort), (failed, RolloutVerb::Retry { seed: 1 })]
     {
         rollout["status"]["group"] = json!({"name": "db", "turn": "web"});
-        let listed = ListedRollout::of_steps(
+        let listed = ListedRollout::from(Summary::of_rollout(
             &serde_json::from_value(rollout.clone()).unwrap(),
             None,
             None,
-            None,
-        );
+        ));
         assert_eq!(listed.activity == Activity::Stuck, verb != RolloutVerb::Abort);
         let api = FakeApi::in_steps_with(&rollout, &web::deployment("v2"));
         let done = apply(&api.session(), &name("web"), verb).await.unwrap();
@@ -171,7 +173,7 @@ async fn a_version_that_has_leaked_to_all_pods_can_still_be_approved_or_aborted(
     let view = view_of(api.clone(), &rollout).await;
     assert!(column(&view["next"], "command")[0].ends_with("--percent 100"), "{view}");
     let seen = ShownRollout::read(&api.session(), &name("tester")).await.unwrap();
-    assert_eq!(seen.listed().activity, Activity::Approval);
+    assert_eq!(seen.summary().activity(), Activity::Approval);
     assert_eq!(seen.facts.stable().unwrap().version, "v1");
     let actions: Vec<_> = offers(&seen).iter().map(|it| it.action).collect();
     assert_eq!(actions, [RolloutAction::Approve, RolloutAction::Rollback]);

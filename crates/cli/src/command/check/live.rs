@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use engine::analysis::{Answer, Check, Query, Reason, Source, Spec, Step, Variables, judge};
+use engine::analysis::{Answer, Check, CheckSource, Query, Reason, Spec, Step, Variables, judge};
 use futures::future::join_all;
 use jiff::Timestamp;
 use prometheus::{History, Question, Range, Sources, latest_look};
@@ -51,7 +51,7 @@ pub(super) async fn run(
 ) -> CommandResult {
     let (watched, check) = read(session, name, file).await?;
     let spec = &check.spec;
-    if sources.prometheus.is_none() && spec.checks.iter().any(|it| it.query().is_some()) {
+    if sources.metrics.is_none() && spec.checks.iter().any(|it| it.query().is_some()) {
         return Err(Failure::Usage("a check has a query; give --prometheus-url".to_owned()));
     }
     let at = latest_look(spec, session.now());
@@ -180,14 +180,15 @@ impl Asker<'_> {
 
     fn expanded(&self, check: &Check) -> Vec<String> {
         match &check.source {
-            Source::Query(query) => {
+            CheckSource::Query(query) => {
                 let mut pods = self.step.pods.clone();
                 if check.is_comparison() {
                     pods.extend(self.step.earlier_pods());
                 }
-                self.variables.queries(self.spec, query, &query.text(), &pods)
+                let Some(provider) = &self.sources.metrics else { return Vec::new() };
+                provider.expand(&self.variables, self.spec, query, &provider.text(query), &pods)
             }
-            Source::Url(url) => vec![self.variables.url(url)],
+            CheckSource::Url(url) => vec![self.variables.url(url)],
         }
     }
 
@@ -208,10 +209,10 @@ impl Asker<'_> {
         start: Timestamp,
     ) -> Option<bool> {
         let Self { sources, spec, step, variables, at } = *self;
-        let prometheus = sources.prometheus.as_ref().filter(|_| !variables.lacks_cluster(text))?;
+        let provider = sources.metrics.as_ref().filter(|_| !variables.lacks_cluster(text))?;
         let range = Range { start, end: at, step: spec.interval() };
-        for query in variables.queries(spec, query, text, &step.pods) {
-            let answer = prometheus.query_range(variables.namespace, &query, range).await;
+        for query in provider.expand(&variables, spec, query, text, &step.pods) {
+            let answer = provider.query_range(variables.namespace, &query, range).await;
             let Answer::Series { series, .. } = answer else { return None };
             if !series.is_empty() {
                 return Some(true);

@@ -15,7 +15,7 @@ use std::collections::VecDeque;
 use cluster::act::batch_release::act;
 use cluster::observe::batch_release::{BatchReleaseSettings, Observed, observe};
 use cluster::{ActReport, Front, Key, PendingWrites, Proceed, Subject};
-use engine::action::Action as PodAction;
+use engine::action::PodAction;
 use engine::front::batch_release::{
     Action, Control, HoldBy, Label, Mark, Mechanism, Original, Rolling, Target, TargetWorkload,
 };

@@ -11,8 +11,8 @@ use super::min_ready::{Availability, by_own_availability};
 use super::progress::Progress;
 use super::status::Status;
 use super::world::{Mechanism, TargetWorkload, World};
-use crate::explain::Cause;
-use crate::mover::replica_sets::{ReplicaSet, Wait};
+use crate::explain::{Cause, ReplicaSetWait};
+use crate::mover::replica_sets::ReplicaSet;
 use crate::mover::surge::{Opening, Surge};
 use crate::quantity::IntOrPercent;
 
@@ -79,6 +79,6 @@ pub(super) fn lower_old_sets(world: &World, body: &TargetWorkload) -> Option<Pro
     }
     let mut sets = workload.sets.as_ref().filter(|_| !world.release.deleted)?.values();
     let unseen = sets.find(|set| set.size > 0 && !set.seen)?;
-    let cause = Cause::ReplicaSets { wait: Wait::Unseen(unseen.name.clone()) };
+    let cause = Cause::ReplicaSets { wait: ReplicaSetWait::Unseen(unseen.name.clone()) };
     Some(Progress::new(world.explain(ReleaseCause::Held { cause })))
 }

@@ -12,8 +12,10 @@ use super::limits::bounds;
 use super::progress::{Progress, Remark};
 use super::status::{Phase, Status};
 use super::world::{Mechanism, Rolling, Target, TargetWorkload, World};
-use crate::explain::{Explain, ObjectName, Remedy};
+use crate::explain::Explain;
 use crate::mover::canary::{CanaryDeployment, CanarySizes, CanaryWrite};
+use crate::remedy::Remedy;
+use crate::world::ObjectName;
 
 /// A Deployment that is held by `paused` alone, while a canary Deployment runs its template.
 #[derive(Clone, Debug, PartialEq, Eq)]

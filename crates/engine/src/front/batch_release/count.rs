@@ -10,7 +10,7 @@ use super::status::Status;
 use super::world::{Mechanism, TargetWorkload, World};
 use crate::account::{Account, is_available};
 use crate::explain::{Hold, PodProblem};
-use crate::health::HealthCheck;
+use crate::health_check::HealthCheck;
 use crate::stranded::is_stranded;
 use crate::traits::PodNaming;
 use crate::world::Pod;

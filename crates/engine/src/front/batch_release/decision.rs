@@ -5,7 +5,7 @@ use jiff::Timestamp;
 use super::min_ready::Availability;
 use super::status::Status;
 use super::world::{ExtraStatus, Rolling};
-use crate::action::Action as PodAction;
+use crate::action::PodAction;
 use crate::mover::canary::CanaryWrite;
 use crate::mover::replica_sets::ReplicaSetWrite;
 use crate::mover::surge::Opening;

@@ -13,7 +13,7 @@ use super::status::{Condition, ConditionKind, Phase, Status};
 use super::take::original;
 use super::world::{Control, Target, World};
 use crate::account::may_take_effect;
-use crate::action::{Action as PodAction, Victim};
+use crate::action::{PodAction, Victim};
 use crate::mover::refusal;
 use crate::reason::Reason;
 use crate::world::{Pod, Uid};

@@ -18,8 +18,8 @@ use super::rules;
 use super::status::{Phase, Status};
 use super::take::{is_held, original};
 use super::world::{Control, TargetWorkload, World};
-use crate::explain::{Cause, Explain, ObjectName};
-use crate::world::{Pod, Strategy};
+use crate::explain::{Cause, Explain};
+use crate::world::{ObjectName, Pod, Strategy};
 
 /// Hands the workload back, or reports that this is done.
 pub(super) fn finish(

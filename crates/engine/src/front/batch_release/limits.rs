@@ -4,11 +4,11 @@ use jiff::SignedDuration;
 
 use super::status::{Phase, Status};
 use super::world::{Mechanism, Release, TargetWorkload, World};
-use crate::explain::Remedy;
 use crate::health::{self, Probation};
 use crate::inputs::{Facts, Inputs, Limits, Recorded, Remedies, StrandedLimits};
 use crate::mover::replica_sets::Bounds;
 use crate::quantity::{IntOrPercent, step_size};
+use crate::remedy::Remedy;
 use crate::traits::{KindTraits, PartitionScope, ReplacementMode};
 use crate::world::{Discovery, Strategy, UnhealthyPods};
 

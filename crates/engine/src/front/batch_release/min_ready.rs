@@ -12,8 +12,8 @@ use super::limits::{revert_to, target};
 use super::progress::{Progress, Remark};
 use super::status::{Phase, Status};
 use super::world::{Mechanism, Rolling, Target, TargetWorkload, World};
-use crate::explain::Cause;
-use crate::mover::replica_sets::{Bounds, DeploymentSizes, ReplicaSet, Wait};
+use crate::explain::{Cause, ReplicaSetWait};
+use crate::mover::replica_sets::{Bounds, DeploymentSizes, ReplicaSet};
 use crate::mover::window::{self, Window};
 use crate::quantity::IntOrPercent;
 
@@ -115,7 +115,7 @@ pub(super) fn lower_superseded(
     }
     let lets_go = deployment.paused || (phase == Phase::Finalizing && !world.release.deleted);
     let unseen = deployment.sets.values().find(|set| lets_go && set.size > 0 && !set.seen)?;
-    let cause = Cause::ReplicaSets { wait: Wait::Unseen(unseen.name.clone()) };
+    let cause = Cause::ReplicaSets { wait: ReplicaSetWait::Unseen(unseen.name.clone()) };
     Some(Progress::new(world.explain(ReleaseCause::Held { cause })))
 }
 

@@ -14,8 +14,8 @@ use super::scaling::ceiling;
 use super::status::Status;
 use super::world::{Deployment, Mechanism, TargetWorkload, World};
 use crate::account::Account;
-use crate::action::Action as PodAction;
-use crate::explain::{Cause, Explain, Hold, ObjectName, PodProblem};
+use crate::action::PodAction;
+use crate::explain::{Cause, Explain, Hold, PodProblem};
 use crate::inputs::Inputs;
 use crate::mover::canary::CanarySizes;
 use crate::mover::replica_sets::{self, Bounds};
@@ -23,6 +23,7 @@ use crate::mover::surge::{Surge, SurgeWrite};
 use crate::mover::window::{Window, WindowWrite};
 use crate::mover::{Move, MoveContext, Mover};
 use crate::quantity::IntOrPercent;
+use crate::world::ObjectName;
 
 /// What moves the Pods of a workload, and where they stand.
 pub(super) enum BatchMover<'a> {

@@ -8,10 +8,11 @@ use super::mover::{BatchMove, BatchMover};
 use super::progress::Progress;
 use super::status::Status;
 use super::world::{TargetWorkload, World};
-use crate::action::Action as PodAction;
+use crate::action::PodAction;
 use crate::budget;
-use crate::explain::{Hold, Remedy};
-use crate::stranded::{StrandedPods, is_stranded};
+use crate::explain::{Hold, StrandedPods};
+use crate::remedy::Remedy;
+use crate::stranded::is_stranded;
 use crate::traits::KindTraits;
 use crate::world::Pod;
 

@@ -1,7 +1,7 @@
 //! Derives Events from the difference between the old and new status.
 
 use super::status::{BatchState, ConditionKind, Phase, Status};
-use crate::front::Notice;
+use crate::notice::Notice;
 
 /// The notices for a change of status.
 pub fn notices_between(old: &Status, new: &Status) -> Vec<Notice> {

@@ -12,7 +12,7 @@ use super::progress::Progress;
 use super::status::{Phase, Status};
 use super::take;
 use super::world::{Mechanism, TargetWorkload, World};
-use crate::explain::Remedy;
+use crate::remedy::Remedy;
 
 /// Takes the workload over; `None` when that is done and the first batch may begin.
 pub(super) fn prepare(

@@ -8,9 +8,9 @@ use super::limits::{rolls_back, target};
 use super::mover::BatchMover;
 use super::status::{Phase, Status};
 use super::world::{Target, TargetWorkload, World};
-use crate::explain::{Hold, Remedy};
-use crate::mover::{MoveContext, Mover};
-use crate::order::DomainRecord;
+use crate::explain::Hold;
+use crate::inputs::DomainRecord;
+use crate::remedy::Remedy;
 
 /// The hold for annotations that cannot be followed. A rollback has none.
 pub(super) fn refusal(
@@ -20,7 +20,7 @@ pub(super) fn refusal(
     mover: &BatchMover<'_>,
 ) -> Option<Hold> {
     let no_choice = match mover.account() {
-        Some((inputs, _)) if Mover::of(inputs) == Mover::Evict => None,
+        Some((inputs, _)) if inputs.chooses_pods() => None,
         Some(_) => Some(Remedy::UseOnDeleteOrRemoveOrder),
         None => Some(Remedy::RemoveOrder),
     };
@@ -42,7 +42,7 @@ pub(super) fn turn(
 /// Whether Sluice should evict the remaining Pods itself, since the workload's controller would keep no order.
 /// A deletion does not wait for that.
 pub(super) fn finishes_in_order(world: &World, mover: &BatchMover<'_>) -> bool {
-    let evicts = mover.account().is_some_and(|(inputs, _)| Mover::of(inputs) == Mover::Evict);
+    let evicts = mover.account().is_some_and(|(inputs, _)| inputs.chooses_pods());
     let asked = world.rules.has_order() || world.rules.invalid.is_some();
     let takes_turns = mover.account().is_some() && world.placement.group.is_some();
     ((evicts && asked) || takes_turns) && !world.release.immediate
@@ -65,5 +65,5 @@ pub(super) fn record(
     };
     let mover = BatchMover::new(world, status, body, target, now);
     let Some((inputs, account)) = mover.account() else { return DomainRecord::default() };
-    DomainRecord::after(&MoveContext { inputs, account, now }, victims(action))
+    DomainRecord::after(inputs, account, victims(action))
 }

@@ -14,7 +14,7 @@ use super::progress::Progress;
 use super::scaling::ceiling;
 use super::status::Status;
 use super::world::{TargetWorkload, World};
-use crate::action::Action as PodAction;
+use crate::action::PodAction;
 use crate::explain::{Hold, pods};
 use crate::mover::{self, Move, MoveContext};
 use crate::reason::Reason;

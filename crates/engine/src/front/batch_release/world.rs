@@ -8,15 +8,15 @@ use super::blue_green::BlueGreenWorkload;
 use super::canary::{Canaries, CanaryStyle};
 use super::min_ready::MinReadyDeployment;
 use super::status::Status;
-use crate::explain::{Explain, Explanation, ObjectName};
+use crate::explain::{Explain, Explanation};
 use crate::front::Style;
 use crate::health::Probation;
 use crate::history::ReleaseHistory;
+use crate::inputs::{Placement, UpdateRules};
 use crate::mover::replica_sets::ReplicaSet;
-use crate::order::{Placement, UpdateRules};
 use crate::quantity::IntOrPercent;
 use crate::traits::KindTraits;
-use crate::world::{Budget, Outcome, Pod, Settings, Strategy, Uid, Workload};
+use crate::world::{Budget, ObjectName, Outcome, Pod, Settings, Strategy, Uid, Workload};
 
 /// The input of one decision.
 #[derive(Clone, Debug, PartialEq)]

@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 
 use crate::checkpoint::Checkpoint;
-use crate::front::Notice;
+use crate::notice::Notice;
 use crate::rejection::Rejection;
 use crate::traffic::{Routing, Targets};
 use crate::world::Uid;

@@ -8,9 +8,10 @@ use jiff::SignedDuration;
 use super::Reconcile;
 use super::cause::Awaited;
 use super::status::{Canary, ConditionKind, StepState};
-use super::world::{Pause, StepRollout, WorkloadSummary};
+use super::world::{Pause, RolloutInput, WorkloadSummary};
 use crate::front::Style;
-use crate::health::{HealthCheck, Probation};
+use crate::health::Probation;
+use crate::health_check::HealthCheck;
 use crate::quantity::IntOrPercent;
 use crate::reason::Reason;
 use crate::stranded::is_stranded;
@@ -20,7 +21,7 @@ pub(super) const RECHECK: SignedDuration = SignedDuration::from_secs(5);
 
 /// The probation during the current step: its pause, but no longer than the default. A longer pause applies
 /// in full only at the step's end, or every restart would stall the update for that long.
-pub fn probation(rollout: &StepRollout, canary: &Canary) -> Probation {
+pub fn probation(rollout: &RolloutInput, canary: &Canary) -> Probation {
     let steps = rollout.steps.as_deref().unwrap_or_default();
     let period = |number: usize| {
         let step = steps.get(number.checked_sub(1)?)?;

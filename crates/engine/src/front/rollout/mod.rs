@@ -51,9 +51,10 @@ pub use world::{
 
 use jiff::Timestamp;
 
-use crate::explain::{Explain, Explanation, Hold, ObjectName};
+use crate::explain::{Explain, Explanation, Hold};
 use crate::group::Group;
 use crate::notice::Notice;
+use crate::world::ObjectName;
 use cause::{Awaited, Stage};
 
 /// Decides about one Rollout.

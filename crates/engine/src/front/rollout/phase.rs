@@ -8,9 +8,11 @@ use super::{
     release, restore, traffic, withheld,
 };
 use crate::analysis::Verdict;
-use crate::explain::{Explain, Explanation, ObjectName, Remedy};
+use crate::explain::{Explain, Explanation};
 use crate::front::Style;
 use crate::reason::Reason;
+use crate::remedy::Remedy;
+use crate::world::ObjectName;
 
 /// The message while there is no workload.
 const NOT_FOUND: &str = "Workload Not Found";

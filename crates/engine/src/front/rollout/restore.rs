@@ -8,8 +8,8 @@ use super::status::{Canary, ConditionKind, Phase};
 use super::world::WorkloadSummary;
 use super::{Flow, Reconcile, change, check, progress, release};
 use crate::checkpoint::{Checkpoint, UnfinishedRelease};
-use crate::explain::Remedy;
 use crate::reason::Reason;
+use crate::remedy::Remedy;
 
 /// Restores the status of a Rollout that sees its workload for the first time; `None` if it goes on as a new
 /// one would.

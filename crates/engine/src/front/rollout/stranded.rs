@@ -4,9 +4,10 @@ use super::cause::Awaited;
 use super::status::{ConditionKind, Phase};
 use super::world::{UpdatedPods, WorkloadSummary};
 use super::{Flow, Reconcile, health};
-use crate::explain::Remedy;
+use crate::explain::StrandedPods;
 use crate::reason::Reason;
-use crate::stranded::{self, StrandedPods, is_lasting, is_stranded};
+use crate::remedy::Remedy;
+use crate::stranded::{self, is_lasting, is_stranded};
 use crate::world::Pod;
 
 /// Waits for the workload's controller to update the remaining Pods; `None` once the release may end.

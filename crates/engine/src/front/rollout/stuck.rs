@@ -10,7 +10,7 @@ use super::cause::Awaited;
 use super::status::{ConditionKind, Phase, Status};
 use super::{Reconcile, release, stall, traffic};
 use crate::explain::PodProblem;
-use crate::health::is_unproven;
+use crate::health_check::is_unproven;
 use crate::reason::Reason;
 
 /// Keeps the condition.

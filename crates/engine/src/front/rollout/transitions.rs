@@ -22,13 +22,13 @@ mod tests {
     use jiff::{SignedDuration, Timestamp};
 
     use super::*;
-    use crate::front::Notice;
-    use crate::front::rollout::{Evidence, RolloutSettings, Status, StepRollout, World};
+    use crate::front::rollout::{Evidence, RolloutInput, RolloutSettings, Status, World};
+    use crate::notice::Notice;
     use crate::rollback::OnFailure;
 
     fn world() -> World {
         World {
-            rollout: StepRollout {
+            rollout: RolloutInput {
                 namespace: "shop".to_owned(),
                 name: "web".to_owned(),
                 generation: 1,

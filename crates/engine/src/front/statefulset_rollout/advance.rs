@@ -5,13 +5,14 @@ use super::report::completed;
 use super::rollback::percent;
 use super::{Assessment, Phase, Status, VersionLeak, World, check, scaled_down, turn};
 use crate::account::{Account, Slot};
-use crate::action::Action;
+use crate::action::PodAction;
 use crate::budget;
 use crate::discovery;
-use crate::explain::{Explanation, Hold, Pacing, PodProblem, Remedy};
-use crate::health::HealthCheck;
+use crate::explain::{Explanation, Hold, PodProblem};
+use crate::health_check::HealthCheck;
 use crate::mover::{Move, MoveContext, Mover, partition};
 use crate::reason::Reason;
+use crate::remedy::{Pacing, Remedy};
 use crate::world::Workload;
 
 /// With the StatefulSet matching the spec, decides between done, paused and the next move.
@@ -77,7 +78,7 @@ pub(super) fn advance(
         budget::allowance(inputs, account, context.now).pacing.filter(|_| account.left() > 0);
     let next = mover.advance(context);
     // If no new Pod could pass, no Pod is replaced, ready or not. Raising the partition is still safe.
-    if !matches!(next, Move::Act(Action::SetStrategy { .. }))
+    if !matches!(next, Move::Act(PodAction::SetStrategy { .. }))
         && let Some(why) = discovery::hold(inputs)
         && why.reason() != Reason::ServiceVanished
     {
@@ -137,12 +138,12 @@ fn frozen(mover: Mover, context: &MoveContext<'_>, why: Explanation<PhaseCause>)
     Assessment { phase: Phase::Paused, why, action: mover.freeze(context) }
 }
 
-fn acting(context: &MoveContext<'_>, action: &Action, pacing: Option<Pacing>) -> PhaseCause {
+fn acting(context: &MoveContext<'_>, action: &PodAction, pacing: Option<Pacing>) -> PhaseCause {
     let MoveContext { inputs, account, .. } = *context;
     let (updated, replicas, target) = (account.moved(), account.replicas(), account.target);
     let (names, partition) = match *action {
-        Action::SetStrategy { .. } => return PhaseCause::RaisingPartition { updated, target },
-        Action::Open { partition, .. } => {
+        PodAction::SetStrategy { .. } => return PhaseCause::RaisingPartition { updated, target },
+        PodAction::Open { partition, .. } => {
             let opened =
                 account.slots.iter().rev().filter(|slot| slot.movable() && slot.index >= partition);
             (opened.map(|slot| slot.name.clone()).collect(), Some(partition))

@@ -1,10 +1,12 @@
 //! Why a StatefulsetRollout is in its phase.
 
 use crate::checks::CheckCause;
-use crate::explain::{Cause, Explanation, Hold, Pacing, PodProblem, causes, clause, listed, pods};
+use crate::explain::{
+    Cause, Explanation, Hold, PodProblem, StrandedPods, causes, clause, listed, pods,
+};
 use crate::quantity::Percent;
 use crate::reason::Reason;
-use crate::stranded::StrandedPods;
+use crate::remedy::Pacing;
 use crate::world::BudgetLimit;
 
 causes! {

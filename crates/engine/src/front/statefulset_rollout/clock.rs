@@ -5,13 +5,13 @@ use jiff::{SignedDuration, Timestamp};
 use super::cause::PhaseCause;
 use super::spec::apply_refused;
 use super::{Assessment, Phase, Status, World};
-use crate::account::{Account, PodState, Slot};
-use crate::action::Action;
-use crate::explain::Remedy;
+use crate::account::{Account, Slot};
+use crate::action::PodAction;
 use crate::health::Probation;
 use crate::mover::{self, MoveContext};
 use crate::reason::Reason;
-use crate::world::Settings;
+use crate::remedy::Remedy;
+use crate::world::{PodState, Settings};
 
 /// The least time before a write that moves no Pod, should the StatefulSet keep asking for one.
 const WRITE_PAUSE: SignedDuration = SignedDuration::from_millis(250);
@@ -113,7 +113,7 @@ pub(super) fn deadline(
 }
 
 /// The next action comes no earlier than one interval after the last; a change of the rollout at once.
-pub(super) fn too_early(world: &World, action: &Action, now: Timestamp) -> Option<Timestamp> {
+pub(super) fn too_early(world: &World, action: &PodAction, now: Timestamp) -> Option<Timestamp> {
     if world.rollout.generation != world.status.observed_generation {
         return None;
     }
@@ -121,13 +121,15 @@ pub(super) fn too_early(world: &World, action: &Action, now: Timestamp) -> Optio
     let pause = match action {
         _ if apply_refused(world).is_some() => world.settings.slow,
         // Another client may keep reverting it.
-        Action::Apply { .. } if applied.is_some_and(|it| it.hash == world.rollout.desired_hash) => {
+        PodAction::Apply { .. }
+            if applied.is_some_and(|it| it.hash == world.rollout.desired_hash) =>
+        {
             world.settings.interval.max(Settings::RECHECK)
         }
-        Action::Apply { .. } | Action::SetStrategy { .. } | Action::RestoreRevision { .. } => {
-            world.settings.interval.max(WRITE_PAUSE)
-        }
-        Action::Open { .. } | Action::Evict { .. } | Action::Delete { .. } => {
+        PodAction::Apply { .. }
+        | PodAction::SetStrategy { .. }
+        | PodAction::RestoreRevision { .. } => world.settings.interval.max(WRITE_PAUSE),
+        PodAction::Open { .. } | PodAction::Evict { .. } | PodAction::Delete { .. } => {
             world.settings.interval
         }
     };

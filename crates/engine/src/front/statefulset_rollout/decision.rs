@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 
 use super::Status;
-use crate::action::Action;
+use crate::action::PodAction;
 use crate::checkpoint::Checkpoint;
 
 /// The result of reconciling a [`World`](super::World).
@@ -13,7 +13,7 @@ pub struct Decision {
     /// resourceVersion that was read.
     pub status: Status,
     /// The action to take. Partial completion is normal: the next reconcile continues from there.
-    pub action: Option<Action>,
+    pub action: Option<PodAction>,
     /// Whether to put the stable template back into the rollout's spec. There is no other action then.
     pub roll_back: bool,
     /// Whether to copy the status's rejection to the annotation, or remove that, after the action.

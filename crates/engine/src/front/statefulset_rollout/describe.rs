@@ -7,9 +7,9 @@ use jiff::Timestamp;
 use super::report::rows;
 use super::spec::applied;
 use super::{Status, VersionLeak, World, rollback, scaled_down};
-use crate::account::{Account, PodState, may_take_effect};
-use crate::action::Action;
-use crate::world::{Discovery, Listing, Pod, Uid};
+use crate::account::{Account, may_take_effect};
+use crate::action::PodAction;
+use crate::world::{Discovery, Listing, Pod, PodState, Uid};
 
 /// Fills in the status fields that describe observed state.
 pub(super) fn describe_world(
@@ -100,14 +100,14 @@ pub(super) fn describe_world(
 pub(super) fn announce(
     status: &mut Status,
     world: &World,
-    action: Option<&Action>,
+    action: Option<&PodAction>,
     now: Timestamp,
 ) {
     let outcome = &world.outcome;
     let doubt = may_take_effect(status.last_eviction, outcome, &world.settings, now);
     let announced: BTreeSet<&Uid> =
         status.evicting.iter().filter(|uid| !outcome.refused.contains_key(*uid)).collect();
-    let victims = action.map(Action::victims).unwrap_or_default();
+    let victims = action.map(PodAction::victims).unwrap_or_default();
     // Rows stand still while the StatefulSet is not observed. Without its UID, the successor of such a row's Pod
     // would look like a leak.
     let present: BTreeSet<&Uid> = world.pods.iter().map(|pod| &pod.uid).collect();
@@ -135,7 +135,7 @@ pub(super) fn announce(
     let victims: BTreeSet<&Uid> = victims.iter().map(|victim| &victim.uid).collect();
     let disrupted = |pod: &Pod| pod.ready_since.is_some() && victims.contains(&pod.uid);
     // The StatefulSet controller starts replacing opened Pods at once.
-    let opens = matches!(action, Some(Action::Open { .. }));
+    let opens = matches!(action, Some(PodAction::Open { .. }));
     if opens || world.pods.iter().any(disrupted) {
         status.last_eviction = Some(now);
     }

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::{Phase, VersionLeak, World};
-use crate::explain::Remedy;
 use crate::health::Probation;
 use crate::inputs::{Facts, Inputs, Limits, Recorded, Remedies, StrandedLimits};
+use crate::remedy::Remedy;
 use crate::traits::KindTraits;
 use crate::world::{Uid, Workload};
 

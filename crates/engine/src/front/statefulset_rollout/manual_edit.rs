@@ -1,9 +1,9 @@
 //! Explains why a direct edit of a managed StatefulSet does not last.
 
 use super::spec::applied;
-use super::{Decision, PercentRollout, VersionLeak, World};
-use crate::action::Action;
-use crate::front::Notice;
+use super::{Decision, StatefulsetRolloutInput, VersionLeak, World};
+use crate::action::PodAction;
+use crate::notice::Notice;
 use crate::reason::Reason;
 use crate::world::{Claim, Strategy};
 
@@ -14,7 +14,7 @@ pub const STRATEGY: &str = "spec.updateStrategy";
 const NAMED: usize = 4;
 
 /// The admission warning for an edit of `fields`.
-pub fn warning(rollout: &PercentRollout, fields: &[String]) -> Option<String> {
+pub fn warning(rollout: &StatefulsetRolloutInput, fields: &[String]) -> Option<String> {
     explain(rollout, "will revert", fields)
 }
 
@@ -35,14 +35,14 @@ pub fn reverted(world: &World, decision: &Decision, mut drift: Vec<String>) -> O
     }
     if world.rollout.version_leak != VersionLeak::Prevent && set.strategy != Strategy::OnDelete {
         drift = vec![STRATEGY.to_owned()];
-    } else if !matches!(decision.action, Some(Action::Apply { .. })) {
+    } else if !matches!(decision.action, Some(PodAction::Apply { .. })) {
         return None;
     }
     let text = explain(&world.rollout, "is reverting", &drift)?;
     Some(Notice { reason: "ChangeReverted".to_owned(), warning: true, text })
 }
 
-fn explain(rollout: &PercentRollout, verb: &str, fields: &[String]) -> Option<String> {
+fn explain(rollout: &StatefulsetRolloutInput, verb: &str, fields: &[String]) -> Option<String> {
     let remedy = match fields {
         [] => return None,
         [field] if field == STRATEGY => "it chooses the strategy itself, by its spec.versionLeak",
@@ -53,7 +53,7 @@ fn explain(rollout: &PercentRollout, verb: &str, fields: &[String]) -> Option<St
     };
     let (named, rest) = fields.split_at(fields.len().min(NAMED));
     let more = if rest.is_empty() { String::new() } else { format!(" and {} more", rest.len()) };
-    let PercentRollout { name, workload_name, .. } = rollout;
+    let StatefulsetRolloutInput { name, workload_name, .. } = rollout;
     Some(format!(
         "StatefulsetRollout {name} manages StatefulSet {workload_name} and {verb} the change of {}{more}; \
          {remedy}",

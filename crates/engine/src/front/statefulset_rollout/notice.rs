@@ -6,11 +6,11 @@
 use std::collections::BTreeSet;
 
 use super::{ConditionKind, Phase, Status};
-use crate::account::{PodState, announces_more};
+use crate::account::announces_more;
 use crate::checks;
-use crate::front::Notice;
+use crate::notice::Notice;
 use crate::reason::Reason;
-use crate::world::{Settings, Uid};
+use crate::world::{PodState, Settings, Uid};
 
 /// A current fact to report to users.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -205,7 +205,7 @@ mod tests {
 
     #[test]
     fn groups_in_quick_succession_have_one_notice_for_each_tenth() {
-        let row = |state| crate::account::PodRow {
+        let row = |state| crate::world::PodRow {
             name: String::new(),
             uid: "".into(),
             node: String::new(),

@@ -6,13 +6,15 @@ use super::advance::refusal;
 use super::limits::inputs;
 use super::rollback::percent;
 use super::{VersionLeak, World};
-use crate::account::{Account, PodState};
+use crate::account::Account;
+use crate::annotation::MAX_UNAVAILABLE;
 use crate::budget;
-use crate::explain::{Cause, Hold, Pacing};
+use crate::explain::{Cause, Hold};
 use crate::mover::{Move, MoveContext, Mover, evict, partition, slices};
-use crate::order::{MAX_UNAVAILABLE, Sequence};
+use crate::order::Sequence;
 use crate::quantity::Percent;
-use crate::world::{Applied, PodManagement, Workload};
+use crate::remedy::Pacing;
+use crate::world::{Applied, PodManagement, PodState, Workload};
 
 /// What would move.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -76,7 +78,7 @@ pub fn plan(world: &World, fresh: bool, now: Timestamp) -> Option<Plan> {
     let inputs = inputs(&world, workload);
     let account = Account::new(&inputs, now);
     let context = MoveContext { inputs: &inputs, account: &account, now };
-    let (mover, sequence) = (Mover::of(&inputs), Sequence::new(&context));
+    let (mover, sequence) = (Mover::of(&inputs), Sequence::new(context.inputs, context.account));
     let slots = match mover {
         Mover::Evict => evict::order(&context, &sequence),
         Mover::Partition => partition::order(&context),

@@ -3,7 +3,7 @@
 //! Its record is both in an annotation, which survives a restore, and in the status, which survives a tool that
 //! replaces the whole object.
 
-use super::{PercentRollout, Status};
+use super::{StatefulsetRolloutInput, Status};
 use crate::rejection::Rejection;
 
 /// A rejection with the fingerprints of its templates.
@@ -88,7 +88,7 @@ pub struct Repeat {
 
 impl Repeat {
     /// What the status is to remember.
-    pub fn judge(&self, rollout: &PercentRollout, status: &Status) -> Memory {
+    pub fn judge(&self, rollout: &StatefulsetRolloutInput, status: &Status) -> Memory {
         let before = &status.rejected;
         let (record, is_known) = match (&self.annotation, &before.record) {
             (Some(Annotation::Retry), _) | (None, None) => return Memory::default(),

@@ -4,7 +4,7 @@ use jiff::Timestamp;
 
 use super::cause::PhaseCause;
 use super::{Assessment, Phase, Status, World, check};
-use crate::action::Action;
+use crate::action::PodAction;
 use crate::checkpoint::Checkpoint;
 use crate::checks::CheckStatus;
 use crate::mover::{MoveContext, Mover};
@@ -71,7 +71,7 @@ pub(super) fn hold_stable(
         && old.any(|pod| pod.revision == revision);
     due.then(|| {
         let why = world.explain(PhaseCause::HoldingAgain { revision: revision.clone() });
-        Assessment::act(why, Action::RestoreRevision { revision })
+        Assessment::act(why, PodAction::RestoreRevision { revision })
     })
 }
 

@@ -4,7 +4,7 @@ use jiff::Timestamp;
 
 use super::cause::PhaseCause;
 use super::{Assessment, Phase, VersionLeak, World};
-use crate::action::Action;
+use crate::action::PodAction;
 use crate::explain::Explanation;
 use crate::mover::{self, MoveContext, partition};
 use crate::world::{Applied, ApplyRefused, Claim, Strategy};
@@ -34,11 +34,11 @@ pub(super) fn tried_again(
 ) -> Option<Explanation<PhaseCause>> {
     let refused = apply_refused(world).filter(|_| !assessment.phase.is_final())?;
     let writes = match assessment.action.as_ref()? {
-        Action::Apply { .. }
-        | Action::SetStrategy { .. }
-        | Action::Open { .. }
-        | Action::RestoreRevision { .. } => true,
-        Action::Evict { .. } | Action::Delete { .. } => false,
+        PodAction::Apply { .. }
+        | PodAction::SetStrategy { .. }
+        | PodAction::Open { .. }
+        | PodAction::RestoreRevision { .. } => true,
+        PodAction::Evict { .. } | PodAction::Delete { .. } => false,
     };
     writes.then(|| world.explain(PhaseCause::WriteRefused { error: refused.message.clone() }))
 }
@@ -67,7 +67,7 @@ pub(super) fn absent(world: &World, now: Timestamp) -> Assessment {
         _ => Strategy::OnDelete,
     };
     let why = world.explain(PhaseCause::Creating);
-    Assessment::act(why, Action::Apply { strategy })
+    Assessment::act(why, PodAction::Apply { strategy })
 }
 
 /// The apply that is due, if one is.
@@ -89,22 +89,22 @@ pub(super) fn apply(world: &World, context: &MoveContext<'_>) -> Option<Assessme
         return Some(Assessment::act(why, partition::LET_GO));
     }
     if !prevent {
-        return Some(Assessment::act(why, Action::Apply { strategy: Strategy::OnDelete }));
+        return Some(Assessment::act(why, PodAction::Apply { strategy: Strategy::OnDelete }));
     }
     if workload.matches {
         // Nothing of it changes.
-        return Some(Assessment::act(why, Action::Apply { strategy: workload.strategy }));
+        return Some(Assessment::act(why, PodAction::Apply { strategy: workload.strategy }));
     }
     let grows = rollout.replicas.is_some_and(|replicas| replicas > workload.replicas);
     if workload.template_matches && !grows {
         // Nothing more needs holding. With the partition raised above moved Pods, a lost one would be
         // recreated at the old revision.
         let strategy = mover::frozen_strategy(context.inputs, account);
-        return Some(Assessment::act(why, Action::Apply { strategy }));
+        return Some(Assessment::act(why, PodAction::Apply { strategy }));
     }
     Some(match partition::hold(context.inputs, rollout.replicas, account) {
         partition::TemplateApply::Apply(strategy) => {
-            Assessment::act(why, Action::Apply { strategy })
+            Assessment::act(why, PodAction::Apply { strategy })
         }
         partition::TemplateApply::First(action) => {
             let cause = if action == partition::LET_GO {

@@ -4,8 +4,9 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::{Status, World};
 use crate::explain::{Cause, Hold};
-use crate::group::{Activity, GroupStatus};
+use crate::group::GroupStatus;
 use crate::mover::MoveContext;
+use crate::world::MemberActivity;
 
 /// How long a change waits for those of earlier members, which tools apply in any order.
 const GATHERING: SignedDuration = SignedDuration::from_secs(3);
@@ -30,7 +31,7 @@ pub(super) fn gather(world: &World, status: &Status, context: &MoveContext<'_>) 
 pub(super) fn gathered_at(world: &World, status: &Status) -> Option<Timestamp> {
     let group = world.placement.group.as_ref()?;
     let started = status.group.as_ref().and_then(|it| it.started_revision.as_ref());
-    let may_come = group.members[..group.own].iter().any(|it| it.activity == Activity::Idle);
+    let may_come = group.members[..group.own].iter().any(|it| it.activity == MemberActivity::Idle);
     let waits = may_come && started != Some(&status.update_revision);
     status.last_progress.filter(|_| waits)?.checked_add(GATHERING).ok()
 }

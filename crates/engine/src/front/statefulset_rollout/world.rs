@@ -7,19 +7,20 @@ use super::repeat::Repeat;
 use super::status::Status;
 use crate::checkpoint::Checkpoint;
 use crate::checks::Checks;
-use crate::explain::{Explain, Explanation, ObjectName, Remedy};
-use crate::order::{Placement, UpdateRules};
+use crate::explain::{Explain, Explanation};
+use crate::inputs::{Placement, UpdateRules};
 use crate::quantity::Percent;
+use crate::remedy::Remedy;
 use crate::rollback::OnFailure;
 use crate::world::{
-    Budget, Claim, Discovery, Outcome, Pod, Settings, Uid, UnhealthyPods, Workload,
+    Budget, Claim, Discovery, ObjectName, Outcome, Pod, Settings, Uid, UnhealthyPods, Workload,
 };
 
 /// The input of one decision.
 #[derive(Clone, Debug, PartialEq)]
 pub struct World {
     /// The desired state.
-    pub rollout: PercentRollout,
+    pub rollout: StatefulsetRolloutInput,
     /// Whether the stored spec has a rejected template. While that is held, `rollout` asks for the stable one.
     pub repeat: Repeat,
     /// The status as last read. The next status write is conditional on its resourceVersion.
@@ -88,7 +89,7 @@ impl World {
 
 /// A `StatefulsetRollout`: what the user asks for.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PercentRollout {
+pub struct StatefulsetRolloutInput {
     /// Namespace of the rollout, its StatefulSet and its Pods.
     pub namespace: String,
     /// Name of the rollout.

@@ -1,7 +1,8 @@
 //! Scales up: the new revision to the goal, and the stable revision if Pods are missing.
 
+use super::ReplicaSetWrite;
 use super::facts::{DeploymentSizes, ReplicaSet};
-use super::{ReplicaSetWrite, Wait};
+use crate::explain::ReplicaSetWait;
 
 /// The new ReplicaSet, inside the surge.
 pub(super) fn new(deployment: &DeploymentSizes) -> Option<ReplicaSetWrite> {
@@ -67,12 +68,12 @@ fn stable(deployment: &DeploymentSizes) -> Option<&ReplicaSet> {
 }
 
 /// Why the new ReplicaSet is smaller than it is to be.
-pub(super) fn held(deployment: &DeploymentSizes) -> Option<Wait> {
+pub(super) fn held(deployment: &DeploymentSizes) -> Option<ReplicaSetWait> {
     let target = deployment.target.min(deployment.replicas);
     let behind = deployment.new_size() < target;
     if deployment.paused {
         let missing = deployment.pods() < deployment.replicas;
-        return (behind || missing).then_some(Wait::Paused);
+        return (behind || missing).then_some(ReplicaSetWait::Paused);
     }
-    behind.then(|| Wait::Surge { pods: deployment.pods(), most: deployment.most() })
+    behind.then(|| ReplicaSetWait::Surge { pods: deployment.pods(), most: deployment.most() })
 }

@@ -13,6 +13,7 @@ mod facts;
 mod shrink;
 mod grow;
 
+use crate::explain::ReplicaSetWait;
 pub use facts::{Bounds, DeploymentSizes, ReplicaSet};
 
 /// The next scaling decision.
@@ -21,7 +22,7 @@ pub enum Next {
     /// One write.
     Write(ReplicaSetWrite),
     /// The sizes are not at the target, and cannot change yet.
-    Wait(Wait),
+    Wait(ReplicaSetWait),
     /// The sizes are as wanted. That says nothing of Pods that are not ready yet.
     Rest,
 }
@@ -47,36 +48,6 @@ pub enum ReplicaSetWrite {
     Unsaturate {
         /// Name.
         name: String,
-    },
-}
-
-/// Why nothing can be written now.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Wait {
-    /// Paused: only a change of the Deployment's own replicas is followed.
-    #[error("paused, no Pod is updated")]
-    Paused,
-    /// The ReplicaSet controller has not observed the last write, so the counts are stale.
-    #[error("ReplicaSet {0} has not been seen by its controller yet")]
-    Unseen(String),
-    /// One Pod fewer would be one too few.
-    #[error(
-        "{available} of at least {least} Pods are available: no more are removed until more are; check \
-         the Pods of the new revision that are not ready"
-    )]
-    Available {
-        /// Pods that are available.
-        available: u32,
-        /// The required minimum, from replicas and maxUnavailable.
-        least: u32,
-    },
-    /// The surge limit is reached.
-    #[error("{pods} Pods, of at most {most} with maxSurge: no more are added until one is removed")]
-    Surge {
-        /// Current number of Pods.
-        pods: u32,
-        /// Maximum number of Pods.
-        most: u32,
     },
 }
 

@@ -1,23 +1,26 @@
 //! Scales down: unhealthy old Pods first, then old Pods from the newest revision down. The new revision only
 //! loses its surplus.
 
+use super::ReplicaSetWrite;
 use super::facts::{DeploymentSizes, ReplicaSet};
-use super::{ReplicaSetWrite, Wait};
+use crate::explain::ReplicaSetWait;
 
 /// The next ReplicaSet to shrink; `None` if none needs to, or an error if one needs to but is blocked.
-pub(super) fn next(deployment: &DeploymentSizes) -> Result<Option<ReplicaSetWrite>, Wait> {
+pub(super) fn next(
+    deployment: &DeploymentSizes,
+) -> Result<Option<ReplicaSetWrite>, ReplicaSetWait> {
     let old = deployment.kept_old().saturating_sub(deployment.wanted_old());
     let new = deployment.new_size().saturating_sub(deployment.wanted_new());
     if old == 0 && new == 0 && deployment.superseded().next().is_none() {
         return Ok(None);
     }
     if deployment.paused && !deployment.scaled() {
-        return Err(Wait::Paused);
+        return Err(ReplicaSetWait::Paused);
     }
     // Old Pods need not wait for the counts of a new ReplicaSet that has nothing available to lose.
     let counted = deployment.new.iter().filter(|set| new > 0 || set.available > 0);
     if let Some(set) = counted.chain(&deployment.old).find(|set| set.size > 0 && !set.seen) {
-        return Err(Wait::Unseen(set.name.clone()));
+        return Err(ReplicaSetWait::Unseen(set.name.clone()));
     }
     let (available, least) = (deployment.available(), deployment.least());
     let spare = deployment.spare();
@@ -31,7 +34,7 @@ pub(super) fn next(deployment: &DeploymentSizes) -> Result<Option<ReplicaSetWrit
         .or_else(|| surplus(deployment, new, spare))
         .or_else(|| healthy(deployment, old.min(spare)))
         .map(Some)
-        .ok_or(Wait::Available { available, least })
+        .ok_or(ReplicaSetWait::Available { available, least })
 }
 
 fn shrink(set: &ReplicaSet, by: u32) -> Option<ReplicaSetWrite> {

@@ -11,8 +11,8 @@ use engine::front::batch_release::{
     Control, Deployment, Mechanism, Phase, PodMarks, Release, Rolling, Status, Target,
     TargetWorkload, World,
 };
+use engine::inputs::{Placement, UpdateRules};
 use engine::mover::replica_sets::ReplicaSet;
-use engine::order::{Placement, UpdateRules};
 use engine::quantity::IntOrPercent;
 use engine::traits::{KindTraits, ReplacementOrder};
 use engine::world::{Budget, Pod, PodManagement, Strategy, Uid};

@@ -1,6 +1,6 @@
 //! What an action does to the API server.
 
-use engine::action::Action as PodAction;
+use engine::action::PodAction;
 use engine::front::batch_release::{
     Action, Control, HoldBy, Label, Mark, Mechanism, Original, SURPLUS_REVISION,
 };

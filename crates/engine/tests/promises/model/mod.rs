@@ -6,8 +6,8 @@ mod writes;
 
 use engine::checkpoint::Checkpoint;
 use engine::checks::Checks;
-use engine::front::statefulset_rollout::{PercentRollout, Status, World};
-use engine::order::{Placement, UpdateRules};
+use engine::front::statefulset_rollout::{StatefulsetRolloutInput, Status, World};
+use engine::inputs::{Placement, UpdateRules};
 use engine::quantity::Percent;
 use engine::world::{Budget, Discovery, Pod, PodManagement, Settings, Strategy, Uid, Workload};
 
@@ -81,12 +81,12 @@ pub(crate) struct Cluster {
     make: Make,
     pub(crate) kubernetes: Kubernetes,
     pub(crate) operator: Operator,
-    pub(crate) rollout: PercentRollout,
+    pub(crate) rollout: StatefulsetRolloutInput,
     template: String,
     set: Option<Set>,
     pub(crate) status: Status,
     view: View,
-    looked_at: Option<(View, PercentRollout, Checks)>,
+    looked_at: Option<(View, StatefulsetRolloutInput, Checks)>,
     /// The task that judges the metrics, and the annotations that ask for it.
     pub(crate) task: Looks,
     checkpoint: Option<Checkpoint>,
@@ -100,8 +100,8 @@ pub(crate) struct Cluster {
 
 impl Cluster {
     /// Every Pod at template `a`, rolled out by us, nothing to do.
-    pub(crate) fn new(make: Make, rollout_of: impl FnOnce(&mut PercentRollout)) -> Self {
-        let mut asked = PercentRollout { generation: 1, ..rollout() };
+    pub(crate) fn new(make: Make, rollout_of: impl FnOnce(&mut StatefulsetRolloutInput)) -> Self {
+        let mut asked = StatefulsetRolloutInput { generation: 1, ..rollout() };
         asked.services = make.discovery.then(|| "web".to_owned()).into_iter().collect();
         asked.replicas = make.owns_replicas.then_some(make.replicas);
         rollout_of(&mut asked);
@@ -142,7 +142,7 @@ impl Cluster {
         self.rollout.desired_hash = format!("{}/{:?}", self.template, self.rollout.replicas);
     }
 
-    pub(crate) fn change(&mut self, change: impl FnOnce(&mut PercentRollout)) {
+    pub(crate) fn change(&mut self, change: impl FnOnce(&mut StatefulsetRolloutInput)) {
         let before = self.rollout.clone();
         change(&mut self.rollout);
         if self.rollout != before {

@@ -1,6 +1,6 @@
 //! What an action does to the API server.
 
-use engine::action::Action;
+use engine::action::PodAction;
 use engine::world::{Applied, ApplyRefused, Refusal, Strategy, Workload};
 
 use super::{Cluster, Set};
@@ -8,23 +8,25 @@ use crate::fixture::workload;
 use crate::kubernetes::seconds;
 
 impl Cluster {
-    pub(super) fn act(&mut self, action: &Action) {
+    pub(super) fn act(&mut self, action: &PodAction) {
         let part = self.operator.does_part();
         let outcome = &mut self.operator.outcome;
         outcome.refused.clear();
         outcome.apply_refused = None;
         match action {
-            Action::Apply { strategy } => self.apply(*strategy),
-            Action::SetStrategy { strategy } => self.set_strategy(*strategy),
-            Action::Open { partition, pods, .. } => {
+            PodAction::Apply { strategy } => self.apply(*strategy),
+            PodAction::SetStrategy { strategy } => self.set_strategy(*strategy),
+            PodAction::Open { partition, pods, .. } => {
                 self.set_strategy(Strategy::RollingUpdate { partition: *partition });
                 // The model's controller only sees the partition in a later tick.
                 let left = pods.iter().map(|pod| (pod.uid.clone(), Refusal::NotTried));
                 self.operator.outcome.refused.extend(left);
             }
-            Action::RestoreRevision { .. } => unreachable!("the model keeps no list of revisions"),
-            Action::Evict { pods } => self.kubernetes.evict(pods, part, outcome),
-            Action::Delete { pods } => self.kubernetes.delete(pods, part, outcome),
+            PodAction::RestoreRevision { .. } => {
+                unreachable!("the model keeps no list of revisions")
+            }
+            PodAction::Evict { pods } => self.kubernetes.evict(pods, part, outcome),
+            PodAction::Delete { pods } => self.kubernetes.delete(pods, part, outcome),
         }
     }
 

@@ -2,24 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::explain::{Cause, Explain, Hold, ObjectName, Remedy};
+use crate::annotation::{UPDATE_BY, UPDATE_LAST};
+use crate::explain::{Cause, Explain, Hold};
 use crate::group::Group;
 use crate::quantity::IntOrPercent;
-use crate::world::{Pod, Uid};
-
-/// How many Pods of a StatefulSet may be down at once: a number or a percentage.
-pub const MAX_UNAVAILABLE: &str = "sluice.dev/max-unavailable";
-/// The label of a Pod or its Node whose values are updated one after another.
-pub const UPDATE_BY: &str = "sluice.dev/update-by";
-/// A label selector for the Pods that go last.
-pub const UPDATE_LAST: &str = "sluice.dev/update-last";
-/// The name under which rollouts of a namespace take turns.
-pub const GROUP: &str = "sluice.dev/group";
+use crate::remedy::Remedy;
+use crate::world::{ObjectName, Pod, Uid};
 
 /// What the annotations ask for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UpdateRules {
-    /// [`MAX_UNAVAILABLE`].
+    /// `sluice.dev/max-unavailable`.
     pub max_unavailable: Option<IntOrPercent>,
     /// [`UPDATE_BY`]: the key of a label.
     pub update_by: Option<String>,
@@ -30,7 +23,7 @@ pub struct UpdateRules {
 }
 
 impl UpdateRules {
-    /// How many of `replicas` Pods [`MAX_UNAVAILABLE`] lets be down. Like a StatefulSet's own
+    /// How many of `replicas` Pods `sluice.dev/max-unavailable` lets be down. Like a StatefulSet's own
     /// `maxUnavailable`, a percentage is rounded down, but not to zero.
     pub fn limit(&self, replicas: u32) -> Option<u32> {
         self.max_unavailable.map(|most| most.of_rounded_down(replicas).max(1))
@@ -93,4 +86,19 @@ pub enum NodeAccess {
     Loading,
     /// It may not list or watch them.
     Forbidden,
+}
+
+/// What a status remembers about domains. It is empty without the annotation `sluice.dev/update-by`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct DomainRecord {
+    /// `domain`: the one that is being updated. It is only shown; no eviction depends on it.
+    pub current: Option<String>,
+    /// The label that the names below are values of.
+    pub label: String,
+    /// The domain in which a ready Pod was last evicted.
+    pub last: Option<String>,
+    /// The revision that this Pod was evicted for.
+    pub revision: String,
+    /// By domain, the ordinals whose Pods were last ready there.
+    pub ordinals: BTreeMap<String, BTreeSet<u32>>,
 }

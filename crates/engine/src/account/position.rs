@@ -8,7 +8,7 @@ use crate::traits::PodNaming;
 use crate::world::Pod;
 
 /// The position of one desired Pod.
-pub(super) struct Place<'a> {
+pub(super) struct Position<'a> {
     /// The ordinal; where names are never used again, a running number.
     pub(super) number: u32,
     pub(super) name: String,
@@ -16,7 +16,7 @@ pub(super) struct Place<'a> {
 }
 
 /// All places, in order.
-pub(super) fn places<'a>(facts: &Facts<'a>) -> Vec<Place<'a>> {
+pub(super) fn positions<'a>(facts: &Facts<'a>) -> Vec<Position<'a>> {
     match facts.traits.places {
         PodNaming::Ordinals => ordinals(facts),
         PodNaming::Names => names(facts),
@@ -24,9 +24,9 @@ pub(super) fn places<'a>(facts: &Facts<'a>) -> Vec<Place<'a>> {
 }
 
 /// Places for kinds that reuse Pod names.
-fn ordinals<'a>(facts: &Facts<'a>) -> Vec<Place<'a>> {
+fn ordinals<'a>(facts: &Facts<'a>) -> Vec<Position<'a>> {
     let by_ordinal: BTreeMap<u32, &Pod> = facts.pods.iter().map(|pod| (pod.ordinal, pod)).collect();
-    let place = |number| Place {
+    let place = |number| Position {
         number,
         name: format!("{}-{number}", facts.name),
         pod: by_ordinal.get(&number).copied(),
@@ -35,7 +35,7 @@ fn ordinals<'a>(facts: &Facts<'a>) -> Vec<Place<'a>> {
 }
 
 /// Existing Pods by name, plus places for Pods not created yet.
-fn names<'a>(facts: &Facts<'a>) -> Vec<Place<'a>> {
+fn names<'a>(facts: &Facts<'a>) -> Vec<Position<'a>> {
     let mut pods: Vec<&Pod> = facts.pods.iter().collect();
     let wanted = usize::try_from(facts.workload.replicas).unwrap_or(usize::MAX);
     // A replacement may appear before its predecessor is gone, and takes its place. A Pod removed by a
@@ -48,6 +48,6 @@ fn names<'a>(facts: &Facts<'a>) -> Vec<Place<'a>> {
     let there = pods.into_iter().map(|pod| (pod.name.clone(), Some(pod)));
     let to_come = || (format!("of {} {}", facts.traits.name, facts.name), None);
     let none = std::iter::repeat_with(to_come).take(missing);
-    let place = |(number, (name, pod))| Place { number, name, pod };
+    let place = |(number, (name, pod))| Position { number, name, pod };
     (0..).zip(there.chain(none)).map(place).collect()
 }

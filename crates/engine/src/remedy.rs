@@ -1,7 +1,9 @@
 //! What a user can do about a cause.
 
-use super::{ObjectName, Pacing};
-use crate::order::{GROUP, MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST};
+use std::fmt;
+
+use crate::annotation::{GROUP, MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST};
+use crate::world::ObjectName;
 
 const FIX_NODES: &str = "repair, uncordon or replace the Nodes";
 
@@ -213,4 +215,28 @@ impl Remedy {
 
 fn remove(annotation: &str) -> String {
     format!("remove the rollout's annotation {annotation}")
+}
+
+/// Why Pods are updated one at a time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Pacing {
+    /// No disruption budget selects them, and no annotation sets a limit.
+    NoBudget,
+    /// The StatefulSet creates them in order.
+    OrderedReady,
+}
+
+impl fmt::Display for Pacing {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::NoBudget => write!(
+                f,
+                "no PodDisruptionBudget selects the Pods, so they are updated one at a time; to go faster, \
+                 create one or give the rollout the annotation {MAX_UNAVAILABLE}"
+            ),
+            Self::OrderedReady => {
+                f.write_str("podManagementPolicy OrderedReady updates Pods one at a time")
+            }
+        }
+    }
 }

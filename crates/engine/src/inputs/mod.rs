@@ -3,17 +3,21 @@
 //!
 //! This keeps them independent of the fronts, which only pass a target and a pace.
 
+mod rules;
+
 use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
 
-use crate::account::PodRow;
-use crate::explain::{ObjectName, Remedy};
+pub use self::rules::{DomainRecord, NodeAccess, Placement, UpdateRules};
 use crate::health::Probation;
-use crate::order::{DomainRecord, Placement, UpdateRules};
 use crate::quantity::IntOrPercent;
+use crate::remedy::Remedy;
 use crate::traits::KindTraits;
-use crate::world::{Budget, Discovery, Outcome, Pod, Settings, Uid, UnhealthyPods, Workload};
+use crate::world::{
+    Budget, Discovery, ObjectName, Outcome, Pod, PodRow, Settings, Strategy, Uid, UnhealthyPods,
+    Workload,
+};
 
 /// The input of a decision about one workload.
 #[derive(Clone, Copy, Debug)]
@@ -24,6 +28,14 @@ pub struct Inputs<'a> {
     pub limits: Limits<'a>,
     /// State from earlier reconciles.
     pub recorded: Recorded<'a>,
+}
+
+impl Inputs<'_> {
+    /// Whether Sluice chooses the Pods that go. Under a partition, the workload's controller does.
+    pub(crate) fn chooses_pods(&self) -> bool {
+        !(self.limits.held
+            && matches!(self.facts.workload.strategy, Strategy::RollingUpdate { .. }))
+    }
 }
 
 /// Observed state, the same for every front.

@@ -2,8 +2,8 @@
 
 use jiff::Timestamp;
 
+use super::Uid;
 use crate::names::names;
-use crate::world::Uid;
 
 /// One row of `status.Pods`.
 #[derive(Clone, Debug, PartialEq, Eq)]
