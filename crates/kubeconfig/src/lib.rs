@@ -6,6 +6,8 @@
 //!
 //! kube parses the file, but neither runs plug-ins nor words errors: its errors quote commands,
 //! their output and the file. An [`Error`] never holds a secret.
+//!
+//! Every client for a cluster comes from here, so any layer may show these errors.
 
 mod connection;
 mod credentials;

@@ -3,6 +3,9 @@
 //!
 //! Start at [`run`], which serves until its `shutdown` argument resolves. It installs no signal
 //! handlers; the binary passes it [`process::signals::shutdown`].
+//!
+//! [`permissions`] lists every RBAC rule with its reason. [`manifests`] makes `deploy/install.yaml`
+//! from them, and the values, CRDs and roles of the chart in `deploy/chart/sluice`.
 
 mod error;
 mod run;

@@ -7,6 +7,22 @@
 //! it only reads.
 //!
 //! The [`harness`] also carries the simulation's tests.
+//!
+//! | modules | job |
+//! | --- | --- |
+//! | `input`, `snapshot` | Sort the files and copy a live rollout, before the virtual clock starts. |
+//! | `stage`, `install`, `nodes` | Restore that copy, or install an earlier version of the files. |
+//! | `pods` | Tells the kubelets how each Pod will start. |
+//! | `change`, `play` | Apply the change, approve through `verbs`, and cause the incidents. |
+//! | `group`, `peers` | Find the other members of the rollout's group, and approve their steps. |
+//! | `record`, `timeline`, `report` | Count the Pods at every change in the store's log, and report. |
+//!
+//! `controller::Wiring` builds the loop and the webhook, as it does for the operator. Each run has a
+//! thread with a paused clock, and no socket. Only a rehearsal sets the embedded cluster's `Thrift`:
+//! controllers rest between looks, and a Pod's replacement takes four writes instead of nine.
+//!
+//! `sluice plan` and the release server's estimate are arithmetic. Tests in
+//! `crates/cli/src/command/rehearse` hold both against rehearsals.
 
 pub mod harness;
 mod error;

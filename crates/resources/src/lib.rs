@@ -4,6 +4,13 @@
 //! `rollouts.kruise.io`, and [`checks`] the group `sluice.dev`. [`crds`] builds the CRDs, [`parse`] reads
 //! YAML, and [`finding`] defines validation results. [`progress`] reads a status. This crate uses no client
 //! and no clock.
+//!
+//! What both kinds of rollout share stands below them: the annotations for pace and order
+//! ([`update_rules`]), `status.check` ([`step_check`]), [`rejection`] and [`slack`]. The presets of
+//! checks are a table in `checks::preset`, and are expanded before the engine sees them.
+//!
+//! A Pod template stays raw JSON, so fields newer than our types survive. `cargo xtask generate` writes
+//! the CRDs to `deploy/crds`.
 
 pub mod rollout;
 pub mod statefulset_rollout;

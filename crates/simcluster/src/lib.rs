@@ -3,6 +3,9 @@
 //! Three layers: pure functions on JSON (selectors, patches, apply, schema, validation); a synchronous,
 //! clock-free store with its watch log, and behaviours as pure steps over a view of it; and a thin axum layer
 //! that serves both `kubectl` and `kube::Client::new(router, ns)`.
+//!
+//! It knows nothing of Sluice, and grows only when a scenario of the product needs it to.
+//! `tests/differential` compares it with a real cluster.
 
 pub mod apply;
 pub mod authorization;

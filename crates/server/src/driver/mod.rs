@@ -1,5 +1,13 @@
 //! The background loop. On every replica it follows the store and announces changes. On the leader
 //! it also records what the clusters say, and writes to them what the store wants.
+//!
+//! On PostgreSQL a lease picks the leader. `write` has the order of the writes once, and one `Writer`
+//! for each resource. Each write carries the resourceVersion that was read, so a late one cannot undo a
+//! newer one. A pause tests the rollout's UID, generation and attempt instead, so that a busy status
+//! cannot keep it out.
+//!
+//! One release's error stops no other. A write that fails becomes its target's reason. A release that
+//! cannot be read or saved gets the event `release.stalled`, and is tried again.
 
 mod failures;
 mod slots;

@@ -1,4 +1,9 @@
 //! The clusters: a client and watch caches for each.
+//!
+//! A cluster's own namespace is always watched, and another only where a claim or a recent plan names
+//! it (`demand`). Where a release is unfinished, Pods are watched and the operator's Lease is polled.
+//! Pods are also watched where a service lacks many. RolloutChecks are not watched, so a server without
+//! them needs no permission for them.
 
 mod checks;
 mod connect;

@@ -2,6 +2,9 @@
 //!
 //! Each screen is a module here and a file in `templates/`. Links and forms do everything;
 //! `assets/sluice.js` adds live updates by fetching the page again when the stream says so.
+//!
+//! The screens of rollouts are generic over a `Site`: the server, or the `Dashboard` of `sluice
+//! dashboard`, which has the same guards and no store.
 
 pub(crate) mod assets;
 mod audit;

@@ -2,6 +2,10 @@
 //!
 //! Lists come from the fleet's index. One rollout, its buttons and its Pods go through `verbs`, as the
 //! commands do. Nothing here needs the store or the settings, so `sluice dashboard` uses it too.
+//!
+//! A button writes to its cluster at once, but only if the token of what the person saw still fits the
+//! objects (`verbs::change::offer`). An offer knows the permissions of its writes, and `permissions`
+//! asks the cluster for them beforehand.
 
 mod action;
 mod describe;

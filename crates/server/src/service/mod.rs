@@ -1,4 +1,12 @@
 //! The release service: what the HTTP API and the page call.
+//!
+//! A request about a release never writes to a cluster. Each change is one transaction with its events,
+//! its audit entry and its idempotent answer.
+//!
+//! No caller stalls another. A launch is planned on a worker thread, from a snapshot and a copy of the
+//! caches, and its transaction checks that the stored inputs have not changed. Each caller holds only a
+//! few places in the queues for the workers, the connections and the write lock (`turns`). The numbers
+//! are in `release::limits` and `bedrock::limits`.
 
 mod callback;
 mod change;

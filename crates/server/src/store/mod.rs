@@ -1,4 +1,9 @@
 //! The database: one set of statements for SQLite and PostgreSQL. No sqlx type leaves this module.
+//!
+//! Every writing transaction first raises one counter, which orders the writers of all replicas. It
+//! also leaves a random mark, by which a replica notices that the database has gone back in time.
+//! `postgres` has its own small pool, because sqlx's hides outages and knows only one host. A migration
+//! that has shipped is never edited.
 
 mod audit;
 mod backend;
