@@ -1,14 +1,14 @@
-//! What one check asks Prometheus at one look.
+//! What one check asks its provider at one look.
 
 use std::collections::BTreeSet;
 
 use engine::analysis::{Answer, Check, Parts, Pod, Query, Series};
 use futures::future::try_join;
 
-use crate::client::Range;
 use crate::history::{CheckHistory, QueryHistory, Samples};
 use crate::infinite::ByPod;
-use crate::look::Question;
+use crate::provider::Range;
+use crate::question::Question;
 use crate::requests::Requests;
 
 /// What one query may cost at one look, as long as its window alone needs no more.
@@ -28,7 +28,7 @@ impl Asking<'_> {
     /// The error is the answer of the request that failed.
     pub(crate) async fn answer(&self, history: &mut CheckHistory) -> Result<Answer, Answer> {
         let Question { step, at, .. } = self.question;
-        let (text, has_started) = (self.query.text(), at >= step.started_at);
+        let (text, has_started) = (self.requests.provider.text(self.query), at >= step.started_at);
         let samples = if has_started && self.check.is_comparison() {
             self.with_history(&text, &step.pods, &mut history.value).await?
         } else {
@@ -59,7 +59,7 @@ impl Asking<'_> {
             self.with_history(denominator, sample, &mut history.denominator).await.map_err(of_part)
         };
         let unlabelled = async {
-            let Some(text) = self.query.unlabelled() else { return Ok(None) };
+            let Some(text) = self.requests.provider.unlabelled(self.query) else { return Ok(None) };
             match self.with_history(&text, sample, &mut history.unlabelled).await.map_err(of_part) {
                 // Sluice wrote this query, so the check's author could not correct it.
                 Err(Answer::BadQuery(_)) => Ok(None),
@@ -147,7 +147,8 @@ impl Asking<'_> {
     }
 
     fn queries(&self, text: &str, pods: &[Pod]) -> Vec<String> {
-        self.question.variables.queries(self.question.spec, self.query, text, pods)
+        let Question { variables, spec, .. } = self.question;
+        self.requests.provider.expand(variables, spec, self.query, text, pods)
     }
 }
 

@@ -6,15 +6,16 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use engine::analysis::Answer;
+use engine::analysis::{Answer, Pod, Query, Spec, Variables};
+use futures::future::BoxFuture;
 use http::header::{AUTHORIZATION, CONTENT_TYPE};
 use http::{HeaderName, HeaderValue, Request, StatusCode};
-use jiff::{SignedDuration, Timestamp};
 use outbound::{Client, Secret};
 use tokio::sync::Semaphore;
 use url::{Url, form_urlencoded};
 
 use crate::body::parse_without;
+use crate::provider::{MetricProvider, Range};
 use crate::secrets::Secrets;
 
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(15);
@@ -52,17 +53,6 @@ pub enum Credentials {
 #[derive(Clone, Debug)]
 pub struct Header(HeaderName, HeaderValue);
 
-/// The sample times of a query.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Range {
-    /// The first.
-    pub start: Timestamp,
-    /// The last.
-    pub end: Timestamp,
-    /// The time between two, in whole seconds.
-    pub step: SignedDuration,
-}
-
 impl Prometheus {
     /// The server at `address`, which may have a path.
     pub fn new(client: Client, mut address: Url) -> Self {
@@ -77,12 +67,6 @@ impl Prometheus {
             credentials: None,
             headers: Vec::new(),
         }
-    }
-
-    /// Sends one query, for a rollout in `namespace`.
-    pub async fn query_range(&self, namespace: &str, query: &str, range: Range) -> Answer {
-        let _permit = self.permits.acquire().await;
-        self.ask(namespace, query, range).await.unwrap_or_else(Answer::Unreachable)
     }
 
     async fn ask(&self, namespace: &str, query: &str, range: Range) -> Result<Answer, String> {
@@ -123,6 +107,39 @@ impl Prometheus {
             _ => error.to_string(),
         })?;
         Ok(Reply { status: response.status(), body: response.into_body().into(), secrets })
+    }
+}
+
+impl MetricProvider for Prometheus {
+    fn text(&self, query: &Query) -> String {
+        query.text()
+    }
+
+    fn unlabelled(&self, query: &Query) -> Option<String> {
+        query.unlabelled()
+    }
+
+    fn expand(
+        &self,
+        variables: &Variables<'_>,
+        spec: &Spec,
+        query: &Query,
+        text: &str,
+        pods: &[Pod],
+    ) -> Vec<String> {
+        variables.queries(spec, query, text, pods)
+    }
+
+    fn query_range<'a>(
+        &'a self,
+        namespace: &'a str,
+        query: &'a str,
+        range: Range,
+    ) -> BoxFuture<'a, Answer> {
+        Box::pin(async move {
+            let _permit = self.permits.acquire().await;
+            self.ask(namespace, query, range).await.unwrap_or_else(Answer::Unreachable)
+        })
     }
 }
 

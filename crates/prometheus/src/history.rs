@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use engine::analysis::{Answer, Pod, Series};
 use jiff::Timestamp;
 
-use crate::client::Range;
+use crate::provider::Range;
 
 /// What earlier looks at one rollout have learnt. It only saves requests, so losing it is harmless.
 #[derive(Debug, Default)]

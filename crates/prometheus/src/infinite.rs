@@ -7,10 +7,10 @@ use std::iter::successors;
 use engine::analysis::{Pod, Series};
 use jiff::{SignedDuration, Timestamp};
 
-use crate::client::Range;
+use crate::provider::Range;
 
 /// A Pod's name, or `None` for the whole service, and a time.
-pub(crate) type Place = (Option<String>, Timestamp);
+pub(crate) type SampleKey = (Option<String>, Timestamp);
 
 /// Tells series apart by a Pod's label alone, because a division drops or changes the others.
 #[derive(Clone, Copy)]
@@ -38,7 +38,7 @@ impl ByPod<'_> {
     }
 
     /// Where the `series` are above zero.
-    pub(crate) fn positive(self, series: &[Series]) -> BTreeSet<Place> {
+    pub(crate) fn positive(self, series: &[Series]) -> BTreeSet<SampleKey> {
         let mut places = BTreeSet::new();
         for one in series.iter().filter(|it| self.label.is_none() || self.owner(it).is_some()) {
             let points = one.points.iter().filter(|(_, value)| *value > 0.0);
@@ -48,7 +48,7 @@ impl ByPod<'_> {
     }
 
     /// Removes the `places` at which the `series` have a point.
-    pub(crate) fn remove_covered(self, places: &mut BTreeSet<Place>, series: &[Series]) {
+    pub(crate) fn remove_covered(self, places: &mut BTreeSet<SampleKey>, series: &[Series]) {
         for one in series {
             for (at, _) in &one.points {
                 places.remove(&(self.owner(one).cloned(), *at));
@@ -56,7 +56,7 @@ impl ByPod<'_> {
         }
     }
 
-    pub(crate) fn make_infinite(self, ratio: &mut Vec<Series>, places: BTreeSet<Place>) {
+    pub(crate) fn make_infinite(self, ratio: &mut Vec<Series>, places: BTreeSet<SampleKey>) {
         for (name, at) in places {
             let point = (at, f64::INFINITY);
             if let Some(series) = ratio.iter_mut().find(|it| self.owner(it) == name.as_ref()) {

@@ -7,25 +7,25 @@ use engine::analysis::Answer;
 use futures::future::try_join_all;
 use tokio::sync::OnceCell;
 
-use crate::client::{Prometheus, Range};
 use crate::history::Samples;
+use crate::provider::{MetricProvider, Range};
 
 type SharedAnswer = Arc<OnceCell<Answer>>;
 
 pub(crate) struct Requests<'a> {
-    prometheus: &'a Prometheus,
+    pub(crate) provider: &'a dyn MetricProvider,
     namespace: &'a str,
     sent: Mutex<BTreeMap<(String, Range), SharedAnswer>>,
 }
 
 impl<'a> Requests<'a> {
-    pub(crate) fn new(prometheus: &'a Prometheus, namespace: &'a str) -> Self {
-        Self { prometheus, namespace, sent: Mutex::default() }
+    pub(crate) fn new(provider: &'a dyn MetricProvider, namespace: &'a str) -> Self {
+        Self { provider, namespace, sent: Mutex::default() }
     }
 
     /// Without the answers so far.
     pub(crate) fn afresh(&self) -> Self {
-        Self::new(self.prometheus, self.namespace)
+        Self::new(self.provider, self.namespace)
     }
 
     /// Ends with the first request that fails, so an outage costs a large fleet one timeout.
@@ -45,7 +45,7 @@ impl<'a> Requests<'a> {
         let key = (query.to_owned(), range);
         let answer =
             Arc::clone(self.sent.lock().expect("no holder panics").entry(key).or_default());
-        let send = || self.prometheus.query_range(self.namespace, query, range);
+        let send = || self.provider.query_range(self.namespace, query, range);
         Samples::of(answer.get_or_init(send).await.clone())
     }
 }

@@ -26,7 +26,7 @@ pub fn integrations(services: &Services) -> Integrations {
     Integrations {
         consul: Some(Consul::new(client.clone(), url())),
         checks: Sources {
-            prometheus: Some(Prometheus::new(client.clone(), url())),
+            metrics: Some(Arc::new(Prometheus::new(client.clone(), url()))),
             ..Sources::default()
         },
         slack: Some(SlackSettings { workspace, cluster: "test".to_owned() }),

@@ -1,8 +1,10 @@
 //! The flags that say where checks get their data. `sluice check` has them too.
 
+use std::sync::Arc;
+
 use clap::Args;
 use outbound::{Client, Connection, ExtraRoots, Secret};
-use prometheus::{Cluster, Credentials, Prometheus, Sources, Urls};
+use prometheus::{Cluster, Credentials, MetricProvider, Prometheus, Sources, Urls};
 use url::Url;
 
 use crate::Error;
@@ -80,9 +82,14 @@ impl CheckFlags {
         // A client of its own, which does not show the client certificate.
         let client = (!allowed.is_empty()).then(|| Client::trusting(roots)).transpose();
         let urls = client.map_err(|error| invalid("TLS", error))?.map(|it| Urls::new(it, allowed));
-        let prometheus = given(self.prometheus_url.as_ref()).map(|url| self.prometheus(url, roots));
         let cluster = self.cluster(cluster_name)?;
-        Ok(Sources { prometheus: prometheus.transpose()?, urls, cluster })
+        Ok(Sources { metrics: self.provider(roots)?, urls, cluster })
+    }
+
+    /// The store of metrics that the flags name.
+    fn provider(&self, roots: &ExtraRoots) -> Result<Option<Arc<dyn MetricProvider>>, Error> {
+        let Some(url) = given(self.prometheus_url.as_ref()) else { return Ok(None) };
+        Ok(Some(Arc::new(self.prometheus(url, roots)?)))
     }
 
     fn cluster(&self, name: &str) -> Result<Cluster, Error> {
@@ -193,7 +200,7 @@ mod tests {
             let error = with(value).unwrap_err();
             assert!(error.starts_with(flag) && error.contains(problem), "{error}");
             assert!(!error.contains("sesame"), "{error}");
-            assert_eq!(with("").unwrap().prometheus.is_some(), flag != URL);
+            assert_eq!(with("").unwrap().metrics.is_some(), flag != URL);
         }
         let both = sources(&[URL, "http://prometheus.invalid", TOKEN, "a", BASIC, "b"]);
         assert!(both.unwrap_err().contains("either"));
@@ -202,8 +209,9 @@ mod tests {
     #[test]
     fn headers_are_repeated_or_on_lines_of_their_own() {
         let headers = ["--prometheus-header=A=1,2\nB=2", "--prometheus-header=C=3"];
-        let sources = sources(&[&[URL, "http://prometheus.invalid"], &headers[..]].concat());
-        assert_eq!(sources.unwrap().prometheus.unwrap().headers.len(), 3);
+        let flags = parsed(&headers).checks;
+        let prometheus = flags.prometheus("http://prometheus.invalid", &ExtraRoots::default());
+        assert_eq!(prometheus.unwrap().headers.len(), 3);
     }
 
     #[tokio::test]
@@ -235,7 +243,7 @@ mod tests {
         let server = process::http_server::HttpServer::new(listener, router);
         tokio::spawn(server.with_tls(config.unwrap()).serve(std::future::pending()));
         let ask = async |flags: &[&str]| {
-            let prometheus = sources(&[&[URL, &url], flags].concat()).unwrap().prometheus.unwrap();
+            let prometheus = sources(&[&[URL, &url], flags].concat()).unwrap().metrics.unwrap();
             let (at, step) = (Timestamp::UNIX_EPOCH, SignedDuration::from_secs(1));
             let range = Range { start: at, end: at, step };
             format!("{:?}", prometheus.query_range("shop", "up", range).await)

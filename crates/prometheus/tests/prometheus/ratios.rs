@@ -1,5 +1,7 @@
 //! What is made of a ratio whose parts are missing or refused.
 
+use std::sync::Arc;
+
 use axum::Router;
 use engine::analysis::{Answer, Parts, Series, Spec};
 use outbound::Client;
@@ -14,9 +16,15 @@ async fn look(spec: &Spec, reply: fn(&str) -> Answer) -> Answer {
         render(&reply(&query)).expect("an answer to a query")
     });
     let url = "http://prometheus.invalid".parse().expect("a URL");
-    let prometheus = Some(Prometheus::new(Client::over(router), url));
-    ask(&Sources { prometheus, ..Sources::default() }, spec, 3, START, &mut History::default())
-        .await
+    let prometheus = Arc::new(Prometheus::new(Client::over(router), url));
+    ask(
+        &Sources { metrics: Some(prometheus), ..Sources::default() },
+        spec,
+        3,
+        START,
+        &mut History::default(),
+    )
+    .await
 }
 
 /// One point for each of these Pods.

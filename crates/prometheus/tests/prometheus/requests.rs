@@ -8,7 +8,7 @@ use http::StatusCode;
 use http::request::Parts;
 use jiff::SignedDuration;
 use outbound::{Client, Secret};
-use prometheus::{Credentials, Prometheus, Range};
+use prometheus::{Credentials, MetricProvider, Prometheus, Range};
 
 use crate::time;
 

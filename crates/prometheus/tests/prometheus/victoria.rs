@@ -2,6 +2,7 @@
 
 use std::net::TcpListener;
 use std::process::{Child, Command};
+use std::sync::Arc;
 use std::time::Duration;
 
 use engine::analysis::{Answer, Reason, Step, judge};
@@ -51,7 +52,7 @@ impl Server {
     fn sources(&self, cluster: &str) -> Sources {
         let prometheus = Prometheus::new(self.client.clone(), self.url.parse().expect("a URL"));
         let cluster = Cluster { name: Some(cluster.to_owned()), label: Some("site".to_owned()) };
-        Sources { prometheus: Some(prometheus), urls: None, cluster }
+        Sources { metrics: Some(Arc::new(prometheus)), urls: None, cluster }
     }
 }
 

@@ -1,6 +1,7 @@
 mod ratios;
 
 use std::fs;
+use std::sync::Arc;
 
 use fakeapi::FakeApi;
 use fakeservices::{Sample, Services};
@@ -198,7 +199,7 @@ async fn live_with(api: &FakeApi, prometheus: axum::Router, more: &[&str]) -> (u
     let url = "http://prometheus.invalid".parse().unwrap();
     let smoke = outbound::Client::over(axum::Router::new().fallback(async || "ok"));
     let sources = Sources {
-        prometheus: Some(Prometheus::new(outbound::Client::over(prometheus), url)),
+        metrics: Some(Arc::new(Prometheus::new(outbound::Client::over(prometheus), url))),
         urls: Some(Urls::new(smoke, vec!["smoke.invalid".parse().unwrap()])),
         ..Sources::default()
     };
