@@ -1,7 +1,5 @@
 //! Tests of the conversion to and from engine types.
 
-use std::collections::BTreeMap;
-
 use serde_json::json;
 
 use super::*;
