@@ -11,7 +11,7 @@ use verbs::Session;
 use crate::connection::ConnectionArgs;
 use crate::demo::page::DemoPage;
 use crate::demo::slack::Transcript;
-use crate::demo::{batches, checks, install, operator, percent, traffic};
+use crate::demo::{batches, canary, checks, install, operator, percent, traffic};
 use crate::embedded;
 use crate::embedded::Embedded;
 use crate::exit::{CommandResult, Exit, Failure};
@@ -20,6 +20,8 @@ use crate::out::{Format, Out, PlainFormat};
 /// The available demos.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Demo {
+    /// A Rollout that stops a bad version at its canary, and finishes a good one
+    Canary,
     /// A StatefulsetRollout, to 25 and to 100 percent
     Percent,
     /// A Rollout of a Deployment, in steps of 1, 50% and 100%, each approved
@@ -33,9 +35,9 @@ enum Demo {
 /// Show a rollout on an embedded cluster, and serve the release page
 #[derive(clap::Args, Debug)]
 pub(crate) struct DemoArgs {
-    /// Which demo to run
-    #[arg(value_enum, value_name = "STORY", default_value = "percent")]
-    story: Demo,
+    /// Which demo to run; by default canary, and percent with JSON or YAML
+    #[arg(value_enum, value_name = "STORY")]
+    story: Option<Demo>,
 
     #[command(flatten)]
     cluster: embedded::EmbeddedArgs,
@@ -51,6 +53,17 @@ pub(crate) struct DemoArgs {
     /// Output format; JSON and YAML print only the final state
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
     output: PlainFormat,
+}
+
+impl DemoArgs {
+    /// Scripts that name no story expect the document of a StatefulsetRollout.
+    fn story(&self) -> Demo {
+        self.story.unwrap_or(if self.output == PlainFormat::Text {
+            Demo::Canary
+        } else {
+            Demo::Percent
+        })
+    }
 }
 
 /// Runs the command.
@@ -113,7 +126,8 @@ async fn play(
     let clock = Clock::system();
     let printer = if text { &mut *out } else { &mut silence };
     let channel = flags.slack_channel.as_deref();
-    let exit = match flags.story {
+    let exit = match flags.story() {
+        Demo::Canary => canary::play(session, printer, &clock, channel).await?,
         Demo::Percent => percent::play(session, printer, &clock, channel).await?,
         Demo::Batches => batches::play(session, printer, &clock, channel).await?,
         Demo::Checks => checks::play(session, printer, &clock, channel).await?,
@@ -123,21 +137,21 @@ async fn play(
         slack.print(out).await?;
     }
     if !text {
-        match flags.story {
+        match flags.story() {
             Demo::Percent => document(flags, out, &percent::view(session).await?)?,
-            Demo::Batches | Demo::Checks | Demo::Traffic => {
+            Demo::Canary | Demo::Batches | Demo::Checks | Demo::Traffic => {
                 document(flags, out, &batches::view(session).await?)?;
             }
         }
     }
     if exit == Exit::Done && text {
-        out.line(&format!("\ndone: {}", flags.story.end()))?;
+        out.line(&format!("\ndone: {}", flags.story().end()))?;
     }
     if flags.once {
         return Ok(exit);
     }
     if let Some(url) = page_url {
-        out.text(&hints(flags.story, &flags.cluster.kubeconfig, url))?;
+        out.text(&hints(flags.story(), &flags.cluster.kubeconfig, url))?;
     }
     std::future::pending().await
 }
@@ -150,7 +164,7 @@ impl Demo {
     /// What is so when all went well.
     fn end(self) -> &'static str {
         match self {
-            Self::Percent => "every Pod runs v2",
+            Self::Canary | Self::Percent => "every Pod runs v2",
             Self::Batches => "every Pod runs v2, and the Deployment is handed back to Kubernetes",
             Self::Checks => "v2 reached 2 of 10 Pods, and every Pod runs v1 again",
             Self::Traffic => "every Pod runs v2, and the Service and the route are as before",
@@ -175,7 +189,7 @@ impl Demo {
                      {sluice} undo {name}\n"
                 )
             }
-            Self::Batches | Self::Traffic => {
+            Self::Canary | Self::Batches | Self::Traffic => {
                 let name = batches::NAME;
                 format!(
                     "kubectl get rollouts,batchreleases,deployments,replicasets,pods\n  \

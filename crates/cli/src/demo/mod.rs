@@ -3,6 +3,7 @@
 //! Each demo is a folder: `play` acts as the user, and `view` renders the rollout.
 
 pub(crate) mod batches;
+pub(crate) mod canary;
 pub(crate) mod checks;
 pub(crate) mod page;
 mod setup;
@@ -22,4 +23,4 @@ pub(crate) use setup::install;
 const TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Time between two polls.
-const POLL_INTERVAL: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);

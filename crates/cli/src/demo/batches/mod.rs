@@ -2,6 +2,7 @@
 
 mod picture;
 
+use ::view::pod::PodHealth;
 use cluster::{Clock, Front};
 use resources::rollout::names::IN_PROGRESSING;
 use serde_json::{Value, json};
@@ -173,9 +174,9 @@ pub(super) async fn rolled_back(
     printer.watch(out, clock, poll).await
 }
 
-/// Whether a Pod was restarted and is still not ready.
+/// Whether something keeps a Pod from coming up.
 pub(super) fn has_crash(view: &RolloutView) -> bool {
-    pods(view).any(|it| !it.ready && it.restarts > Some(0))
+    pods(view).any(|it| matches!(it.state, PodHealth::Trouble(_)))
 }
 
 fn pods(view: &RolloutView) -> impl Iterator<Item = &PodView> {
