@@ -100,6 +100,11 @@ fn quiet(arguments: &[&str]) -> anyhow::Result<String> {
 
 /// The `.rs` files under a folder of the workspace, sorted, as paths relative to the root.
 pub(crate) fn sources(folder: &str) -> anyhow::Result<Vec<String>> {
+    files(folder, &["rs"])
+}
+
+/// The same for any extensions. Builds and hidden folders are left out.
+pub(crate) fn files(folder: &str, extensions: &[&str]) -> anyhow::Result<Vec<String>> {
     let mut found = Vec::new();
     let mut open = vec![PathBuf::from(folder)];
     while let Some(folder) = open.pop() {
@@ -108,10 +113,11 @@ pub(crate) fn sources(folder: &str) -> anyhow::Result<Vec<String>> {
             let entry = entry.with_context(|| at.display().to_string())?;
             let path = folder.join(entry.file_name());
             if entry.path().is_dir() {
-                if entry.file_name() != "target" {
+                let name = entry.file_name();
+                if name != "target" && !name.to_string_lossy().starts_with('.') {
                     open.push(path);
                 }
-            } else if path.extension().is_some_and(|end| end == "rs") {
+            } else if path.extension().is_some_and(|end| extensions.iter().any(|it| end == *it)) {
                 found.push(path.to_string_lossy().replace('\\', "/"));
             }
         }

@@ -1,9 +1,13 @@
-//! `cargo xtask floors`: checks the crates' actual dependencies against the layering rules.
+//! `cargo xtask floors`: checks the layering of the crates and of their modules, and that the docs name
+//! only code that exists.
 
+mod imports;
+mod mentions;
 mod modules;
 mod picture;
 mod source;
 mod table;
+mod tokens;
 
 use crate::workspace::{self, Member};
 use anyhow::{Context, bail};
@@ -19,12 +23,11 @@ pub(crate) fn check() -> anyhow::Result<()> {
     for floor in FLOORS.iter().filter(|floor| members.contains_key(floor.name)) {
         wrong.extend(walls(floor, &members[floor.name])?);
     }
-    for (name, order) in MODULE_ORDER {
-        wrong.extend(module_order(&members[*name], order)?);
-    }
-    for member in members.values() {
+    for (name, member) in &members {
+        wrong.extend(tangles(name, member)?);
         wrong.extend(lengths(member)?);
     }
+    wrong.extend(mentions::stale(&members)?);
     let page = workspace::read(PAGE)?;
     if drawn(&page, &members)? != page {
         wrong.push(format!("{PAGE}: stale picture; run `cargo xtask floors --write`"));
@@ -99,17 +102,20 @@ fn walls(floor: &Floor, member: &Member) -> anyhow::Result<Vec<String>> {
     Ok(wrong)
 }
 
-/// Uses between a crate's modules that don't lead down.
-fn module_order(member: &Member, order: &[&str]) -> anyhow::Result<Vec<String>> {
-    let folder = format!("{}/src", member.folder);
-    let root = workspace::read(&format!("{folder}/lib.rs"))?;
-    let mut wrong = Vec::new();
-    for path in workspace::sources(&folder)?.iter().filter(|path| !source::is_test_file(path)) {
-        let inside = &path[folder.len() + 1..];
-        let uses = modules::upward_uses(order, &root, inside, &workspace::read(path)?);
-        wrong.extend(uses.iter().map(|mistake| format!("{path}: {mistake}")));
+/// Circles between a crate's modules, and uses against their order.
+fn tangles(name: &str, member: &Member) -> anyhow::Result<Vec<String>> {
+    let src = format!("{}/src", member.folder);
+    let mut files = imports::Files::new();
+    for path in workspace::sources(&src)? {
+        let text = workspace::read(&path)?;
+        files.insert(path, text);
     }
-    Ok(wrong)
+    let imports = imports::of(&src, &files);
+    let mut wrong = modules::circles(&imports);
+    if let Some((_, order)) = MODULE_ORDER.iter().find(|(it, _)| *it == name) {
+        wrong.extend(modules::upward_uses(&imports, order));
+    }
+    Ok(wrong.iter().map(|mistake| format!("{name}: {mistake}")).collect())
 }
 
 /// Files past the hard limit; those past the soft one are printed as warnings.

@@ -1,86 +1,86 @@
-//! The order of the modules inside a crate, which rules out circles between them.
+//! The rules for a crate's top-level modules: no circles, and in some crates a fixed order.
 
-use super::source;
+use super::imports::{Imports, ROOT};
+use std::collections::{BTreeSet, VecDeque};
 
-/// The uses in one file that don't lead down. `path` is relative to `src`, and `root` is the text
-/// of `lib.rs`.
-pub(super) fn upward_uses(order: &[&str], root: &str, path: &str, text: &str) -> Vec<String> {
-    let own = path.split(['/', '.']).next().unwrap_or(path);
-    if own == "lib" {
-        return Vec::new();
-    }
-    let rank = |module: &str| order.iter().position(|it| *it == module);
-    let Some(own_rank) = rank(own) else {
-        return vec![format!("{own} has no place in MODULE_ORDER in xtask/src/floors/table.rs")];
-    };
-    let (root, text) = (code(root), code(text));
-    let depth = path.trim_end_matches("/mod.rs").split('/').count();
-    let mut used = names_after(&text, "crate::");
-    used.extend(names_after(&text, &"super::".repeat(depth)));
-    // `lib.rs` re-exports some names, which hides their module.
-    let exports =
-        |module: &str, name| names_after(&root, &format!("use {module}::")).contains(&name);
-    let higher = order[..own_rank].iter();
-    higher
-        .filter(|module| used.iter().any(|name| name == *module || exports(module, *name)))
-        .map(|module| {
-            format!("{own} uses {module}; only modules after it in MODULE_ORDER may be used")
-        })
-        .collect()
-}
-
-/// The source without comments and tests, in one line.
-fn code(text: &str) -> String {
-    let lines = source::without_tests(text).into_iter();
-    lines.filter_map(|(_, line)| line.split("//").next()).collect::<Vec<_>>().join(" ")
-}
-
-/// The next segment of each path that starts with `prefix`, also inside braces.
-fn names_after<'a>(code: &'a str, prefix: &str) -> Vec<&'a str> {
-    let word =
-        |text: &'a str| text.trim_start().split(|c: char| !c.is_alphanumeric() && c != '_').next();
-    let mut names = Vec::new();
-    for rest in code.split(prefix).skip(1) {
-        if !rest.starts_with('{') {
-            names.extend(word(rest));
-            continue;
+/// The shortest circle through each module, with the place of every use in it.
+pub(super) fn circles(imports: &Imports<'_>) -> Vec<String> {
+    let mut seen = BTreeSet::new();
+    let describe = |circle: Vec<&str>| {
+        let mut lines =
+            vec!["modules import each other; move what they share below them:".to_owned()];
+        for (user, used) in circle.iter().zip(&circle[1..]) {
+            lines.push(format!("  {}: {user} uses {used}", imports[user][used]));
         }
-        let mut depth = 0;
-        for (at, letter) in rest.char_indices() {
-            depth += i32::from(letter == '{') - i32::from(letter == '}');
-            match (depth, letter) {
-                (0, _) => break,
-                (1, '{' | ',') => names.extend(word(&rest[at + 1..])),
-                _ => {}
+        lines.join("\n")
+    };
+    let all = imports.keys().filter_map(|module| shortest_circle(imports, module));
+    all.filter(|circle| seen.insert(BTreeSet::from_iter(circle.clone()))).map(describe).collect()
+}
+
+/// It begins and ends with `start`.
+fn shortest_circle<'a>(imports: &Imports<'a>, start: &'a str) -> Option<Vec<&'a str>> {
+    let (mut open, mut seen) = (VecDeque::from([vec![start]]), BTreeSet::new());
+    while let Some(path) = open.pop_front() {
+        for &used in imports.get(path.last()?).into_iter().flat_map(|uses| uses.keys()) {
+            let longer = [&path[..], &[used]].concat();
+            if used == start {
+                return Some(longer);
+            }
+            if seen.insert(used) {
+                open.push_back(longer);
             }
         }
     }
-    names
+    None
+}
+
+/// The uses that don't lead down in `order`.
+pub(super) fn upward_uses(imports: &Imports<'_>, order: &[&str]) -> Vec<String> {
+    let mut wrong = Vec::new();
+    for (user, uses) in imports.iter().filter(|(user, _)| **user != ROOT) {
+        let Some(rank) = order.iter().position(|it| it == user) else {
+            wrong.push(format!("{user} has no place in MODULE_ORDER in xtask/src/floors/table.rs"));
+            continue;
+        };
+        for (used, place) in uses.iter().filter(|(used, _)| order[..rank].contains(used)) {
+            wrong.push(format!(
+                "{place}: {user} uses {used}; only modules after it in MODULE_ORDER may be used"
+            ));
+        }
+    }
+    wrong
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    /// From pairs such as `a>b`.
+    fn imports(uses: &str) -> Imports<'_> {
+        let mut imports = Imports::new();
+        for (user, used) in uses.split(' ').filter_map(|it| it.split_once('>')) {
+            imports.entry(user).or_default().insert(used, format!("{user}.rs:1"));
+        }
+        imports
+    }
+
+    #[test]
+    fn each_circle_is_named_once_with_its_uses() {
+        assert!(circles(&imports("a>b a>c b>d c>d")).is_empty());
+        assert_eq!(circles(&imports("a>b b>a b>c c>d d>c")).len(), 2);
+        let found = circles(&imports("a>b b>c c>d d>b")).join("\n");
+        let uses = Vec::from_iter(found.lines().skip(1).map(str::trim));
+        assert_eq!(uses, ["b.rs:1: b uses c", "c.rs:1: c uses d", "d.rs:1: d uses b"]);
+    }
+
     #[test]
     fn a_module_may_only_use_later_ones() {
-        let root = "pub use page::{Screen, render};\npub use store::Database;\n";
-        for (path, text, allowed) in [
-            ("page/mod.rs", "use crate::http::Server;", true),
-            ("http/mod.rs", "use crate::{Database, store::{page, Tx}};", true),
-            ("http/errors.rs", "use super::page;", true),
-            ("http/mod.rs", "// See crate::page.", true),
-            ("lib.rs", "use crate::page;", true),
-            ("http/mod.rs", "fn f() { crate::page::router() }", false),
-            ("http/mod.rs", "use crate::{\n    store::{Sql, Tx},\n    page,\n};", false),
-            ("http/mod.rs", "use crate::Screen;", false),
-            ("http/mod.rs", "use super::page;", false),
-            ("http/errors.rs", "use super::super::page;", false),
-            ("store.rs", "use crate::http::Server;", false),
-            ("unlisted.rs", "", false),
-        ] {
-            let wrong = upward_uses(&["page", "http", "store"], root, path, text);
-            assert_eq!(wrong.is_empty(), allowed, "{path}: {text}: {wrong:?}");
+        for (uses, allowed) in
+            [("page>http page>store", true), ("store>http", false), ("unlisted>store", false)]
+        {
+            let wrong = upward_uses(&imports(uses), &["page", "http", "store"]);
+            assert_eq!(wrong.is_empty(), allowed, "{uses}: {wrong:?}");
         }
     }
 }
