@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use cluster::Clock;
-use kubeconfig::{Connection, Environment, Mode, Options, Source};
+use kubeconfig::{ConfigSource, Connection, Environment, Mode, Options};
 use verbs::Session;
 use verbs::commands::Commands;
 
@@ -53,9 +53,9 @@ impl ConnectionArgs {
     async fn connect(&self) -> Result<Connection, kubeconfig::Error> {
         let environment = Environment::current();
         let source = match (&self.kubeconfig, &self.context) {
-            (Some(path), _) => Source::File(path.clone()),
-            (None, Some(_)) => Source::default_files(&environment),
-            (None, None) => Source::default_files(&environment).or_service_account(),
+            (Some(path), _) => ConfigSource::File(path.clone()),
+            (None, Some(_)) => ConfigSource::default_files(&environment),
+            (None, None) => ConfigSource::default_files(&environment).or_service_account(),
         };
         let options = Options { mode: Mode::Command, context: self.context.clone(), environment };
         let connection = Connection::open(source, options).await?;

@@ -7,7 +7,7 @@ use kube::Client;
 use crate::profile::Profile;
 use crate::renewal::Renewer;
 use crate::transport::Transport;
-use crate::{Error, Options, Source};
+use crate::{ConfigSource, Error, Options};
 
 /// A client for one cluster. It repeats a request only after a 401; other retries are the caller's.
 pub struct Connection {
@@ -21,7 +21,7 @@ pub struct Connection {
 
 impl Connection {
     /// Reads and checks the kubeconfig. It runs no plug-in and sends nothing.
-    pub async fn open(source: Source, options: Options) -> Result<Self, Error> {
+    pub async fn open(source: ConfigSource, options: Options) -> Result<Self, Error> {
         let profile = Profile::read(&source, &options).await?;
         Transport::new(&profile.route, profile.user.identity.as_ref(), options.mode)
             .map_err(|problem| problem.of(&source.origin()))?;

@@ -1,6 +1,6 @@
 //! Kubernetes clients from kubeconfigs, by kubectl's rules.
 //!
-//! [`Connection::open`] reads a [`Source`] into a `profile`: the `route` to an API server, and the
+//! [`Connection::open`] reads a [`ConfigSource`] into a `profile`: the `route` to an API server, and the
 //! `user` who logs in there. The client's requests pass through `renewal`, which gets credentials
 //! when they are needed, and sends them over a `transport`.
 //!
@@ -27,4 +27,4 @@ pub use connection::Connection;
 pub use environment::Environment;
 pub use error::{Error, PluginFault, Problem};
 pub use options::{Mode, Options};
-pub use source::Source;
+pub use source::ConfigSource;

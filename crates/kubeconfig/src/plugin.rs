@@ -151,12 +151,12 @@ fn cluster_info(cluster: &Cluster, authority: Option<&[u8]>) -> Value {
 
 #[derive(Deserialize)]
 struct ExecCredential {
-    status: Status,
+    status: ExecStatus,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-struct Status {
+struct ExecStatus {
     token: Option<String>,
     client_certificate_data: Option<String>,
     client_key_data: Option<String>,

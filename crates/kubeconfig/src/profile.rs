@@ -11,7 +11,7 @@ use crate::proxy::Proxy;
 use crate::shown::listed_files;
 use crate::source::{content, given, is_pipe};
 use crate::user::User;
-use crate::{Environment, Error, Options, Problem, Source};
+use crate::{ConfigSource, Environment, Error, Options, Problem};
 
 pub(crate) struct Profile {
     /// `None` for the service account.
@@ -44,7 +44,7 @@ pub(crate) struct Impersonation {
 }
 
 impl Profile {
-    pub(crate) async fn read(source: &Source, options: &Options) -> Result<Self, Error> {
+    pub(crate) async fn read(source: &ConfigSource, options: &Options) -> Result<Self, Error> {
         let (source, options) = (source.clone(), options.clone());
         let read = move || {
             let is_from_pipe = source.paths().iter().any(is_pipe);
@@ -97,9 +97,11 @@ impl Profile {
         Ok(Self { context: Some(name.to_owned()), namespace, route, user, is_from_pipe })
     }
 
-    fn of_service_account(source: &Source) -> Result<Self, Error> {
+    fn of_service_account(source: &ConfigSource) -> Result<Self, Error> {
         let tried = match source {
-            Source::Fallback(paths) => listed_files(paths).map(|it| format!("none is in {it}; ")),
+            ConfigSource::Fallback(paths) => {
+                listed_files(paths).map(|it| format!("none is in {it}; "))
+            }
             _ => None,
         };
         let tried = tried.unwrap_or_default();

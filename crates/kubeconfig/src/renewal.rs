@@ -19,7 +19,7 @@ use tracing::{debug, warn};
 use crate::credentials::Credentials;
 use crate::profile::Profile;
 use crate::transport::Transport;
-use crate::{Error, Mode, Options, PluginFault, Problem, Source};
+use crate::{ConfigSource, Error, Mode, Options, PluginFault, Problem};
 
 /// How often the kubeconfig and the files that it names are read again.
 const REREAD: Duration = Duration::from_secs(60);
@@ -32,7 +32,7 @@ type Renewal = Shared<BoxFuture<'static, Outcome>>;
 
 /// Sends requests with the current credentials.
 pub(crate) struct Renewer {
-    source: Source,
+    source: ConfigSource,
     options: Options,
     state: Mutex<State>,
 }
@@ -64,7 +64,7 @@ enum Cause {
 }
 
 impl Renewer {
-    pub(crate) fn new(source: Source, options: Options, profile: Profile) -> Self {
+    pub(crate) fn new(source: ConfigSource, options: Options, profile: Profile) -> Self {
         let state = State {
             profile: Arc::new(profile),
             session: None,

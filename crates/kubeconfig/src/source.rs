@@ -9,7 +9,7 @@ use crate::{Environment, Error, Problem};
 
 /// Where a cluster's address and credentials come from.
 #[derive(Clone)]
-pub enum Source {
+pub enum ConfigSource {
     File(PathBuf),
     /// The files of `KUBECONFIG`. The first to define a name wins, and missing ones are skipped.
     Merged(Vec<PathBuf>),
@@ -19,7 +19,7 @@ pub enum Source {
     Fallback(Vec<PathBuf>),
 }
 
-impl Source {
+impl ConfigSource {
     /// `KUBECONFIG`, if it is set.
     pub fn from_variable(environment: &Environment) -> Option<Self> {
         let mut paths: Vec<_> = std::env::split_paths(environment.get("KUBECONFIG")?).collect();

@@ -7,7 +7,7 @@ use crate::retry::until_ok;
 use cluster::chain;
 use http::Request;
 use kube::Client;
-use kubeconfig::{Connection, Environment, Mode, Options, Source};
+use kubeconfig::{ConfigSource, Connection, Environment, Mode, Options};
 use std::path::Path;
 use tracing::{info, warn};
 
@@ -32,11 +32,11 @@ pub(crate) struct ApiConnection {
 /// [`Error::Cluster`].
 pub(crate) async fn connect(file: Option<&Path>) -> Result<ApiConnection, Error> {
     let environment = Environment::current();
-    let named = file.map(|path| Source::File(path.to_owned()));
-    let source = named.or_else(|| Source::from_variable(&environment));
+    let named = file.map(|path| ConfigSource::File(path.to_owned()));
+    let source = named.or_else(|| ConfigSource::from_variable(&environment));
     let options = Options { mode: Mode::Service, context: None, environment };
     let Connection { client, address, .. } =
-        Connection::open(source.unwrap_or(Source::ServiceAccount), options).await?;
+        Connection::open(source.unwrap_or(ConfigSource::ServiceAccount), options).await?;
     Ok(ApiConnection { namespace: client.default_namespace().to_owned(), client, address })
 }
 

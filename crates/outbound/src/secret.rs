@@ -7,10 +7,10 @@ use http::HeaderValue;
 
 /// A credential. Neither `Debug` nor any error shows it.
 #[derive(Clone, PartialEq, Eq)]
-pub struct Secret(Source);
+pub struct Secret(SecretSource);
 
 #[derive(Clone, PartialEq, Eq)]
-enum Source {
+enum SecretSource {
     Value(String),
     File(PathBuf),
 }
@@ -23,12 +23,12 @@ pub struct SecretError(String);
 impl Secret {
     /// A fixed secret.
     pub fn value(value: impl Into<String>) -> Self {
-        Self(Source::Value(value.into()))
+        Self(SecretSource::Value(value.into()))
     }
 
     /// The content of a file, which may be replaced at any time.
     pub fn file(path: impl Into<PathBuf>) -> Self {
-        Self(Source::File(path.into()))
+        Self(SecretSource::File(path.into()))
     }
 
     /// The current secret, without a byte order mark and surrounding white space.
@@ -37,9 +37,9 @@ impl Secret {
     /// It is empty, or its file cannot be read.
     pub fn read(&self) -> Result<String, SecretError> {
         let text = match &self.0 {
-            Source::Value(value) => value.clone(),
+            SecretSource::Value(value) => value.clone(),
             // A mounted Secret is in memory, so reading it costs no more than checking it for changes.
-            Source::File(path) => crate::text::read(path)
+            SecretSource::File(path) => crate::text::read(path)
                 .map_err(|error| SecretError(format!("cannot read {self:?}: {error}")))?,
         };
         // A variable that was filled from a file has its mark too.
@@ -72,8 +72,8 @@ impl Secret {
 impl fmt::Debug for Secret {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.0 {
-            Source::Value(_) => formatter.write_str("the secret"),
-            Source::File(path) => write!(formatter, "the secret in {}", path.display()),
+            SecretSource::Value(_) => formatter.write_str("the secret"),
+            SecretSource::File(path) => write!(formatter, "the secret in {}", path.display()),
         }
     }
 }

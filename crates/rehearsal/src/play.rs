@@ -23,7 +23,7 @@ use crate::peers::Peer;
 use crate::pods::signed;
 use crate::report::{EventKind, Outcome, Report, Time, WaitKind};
 use crate::stage::{Stage, message};
-use crate::status::{Hold, Status};
+use crate::status::{Hold, ObservedStatus};
 use crate::timeline::{Ending, Timeline};
 use crate::{Error, Incident, IncidentKind, Rehearsal};
 
@@ -75,7 +75,7 @@ struct Run<'a> {
     incidents: VecDeque<Incident>,
     timeline: Timeline,
     /// The last status, with the rollout and the workload that it is of.
-    read: Option<([Option<Object>; 2], Status)>,
+    read: Option<([Option<Object>; 2], ObservedStatus)>,
 }
 
 impl Run<'_> {
@@ -146,7 +146,7 @@ impl Run<'_> {
     }
 
     /// Most changes are those of Pods, and leave the status as it was.
-    fn status(&mut self) -> Result<Status, Error> {
+    fn status(&mut self) -> Result<ObservedStatus, Error> {
         let objects = [self.stage.rollout(), self.stage.workload()];
         let status = match self.read.take().filter(|(of, _)| *of == objects) {
             Some((_, status)) => status,
@@ -163,7 +163,7 @@ impl Run<'_> {
     }
 
     /// The percentage that a StatefulsetRollout waits for.
-    fn next_phase(&self, status: &Status) -> Option<Percent> {
+    fn next_phase(&self, status: &ObservedStatus) -> Option<Percent> {
         let now = status.percent.filter(|_| matches!(status.verdict, WaitState::Reached(_)))?;
         let phases = &self.stage.rehearsal.options.phases;
         let phases = if phases.is_empty() { &[100][..] } else { phases };
@@ -247,7 +247,7 @@ impl Run<'_> {
     }
 
     /// The cause and the ways out, as `sluice get` would give them.
-    async fn stuck(&self, status: Status) -> Result<Ending, Error> {
+    async fn stuck(&self, status: ObservedStatus) -> Result<Ending, Error> {
         let read = async {
             let found = verbs::find::find(&self.session, &self.name()).await?;
             AnyView::read(&self.session, &found).await.map(|view| (view, found.command("undo")))

@@ -22,7 +22,7 @@ use crate::pods::{self, Fates};
 use crate::record::Recorder;
 use crate::report::Time;
 use crate::snapshot::Snapshot;
-use crate::status::Status;
+use crate::status::ObservedStatus;
 use crate::{Error, Rehearsal, nodes};
 
 /// Changes that come this soon after one another are looked at together, unless they are the rollout's.
@@ -176,15 +176,18 @@ impl<'a> Stage<'a> {
         SignedDuration::from_secs(seconds.clamp(0, 86_400))
     }
 
-    pub(crate) fn status(&self) -> Result<Status, Error> {
+    pub(crate) fn status(&self) -> Result<ObservedStatus, Error> {
         let gone = || Error::Embedded(format!("{} is gone", self.rehearsal.subject.title()));
         let mut rollout = simcluster::json::Value::clone(&*self.rollout().ok_or_else(gone)?);
         let status = if self.rehearsal.subject.front == Front::StatefulsetRollout {
             // Thousands of rows, which the recorder knows better.
             rollout.get_mut("status").and_then(|it| it.as_object_mut()?.remove("Pods"));
-            Status::of_percent(&(&rollout).into())
+            ObservedStatus::of_statefulset_rollout(&(&rollout).into())
         } else {
-            Status::of_steps(&(&rollout).into(), self.workload().map(|it| (&*it).into()).as_ref())
+            ObservedStatus::of_rollout(
+                &(&rollout).into(),
+                self.workload().map(|it| (&*it).into()).as_ref(),
+            )
         };
         status.map_err(|error| Error::Embedded(error.to_string()))
     }

@@ -1,11 +1,10 @@
 //! What the rollout's status says, in the same terms for both resources. `sluice status` reads it with
 //! the same functions.
 
-use engine::front::{rollout, statefulset_rollout};
+use engine::front::rollout;
 use engine::reason::Reason;
 use jiff::{SignedDuration, Timestamp};
-use resources::group::GroupStatus;
-use resources::progress::{RolloutProgress, StatefulsetRolloutProgress};
+use resources::progress::RolloutProgress;
 use resources::rollout::Rollout;
 use resources::statefulset_rollout::StatefulsetRollout;
 use serde_json::Value;
@@ -24,7 +23,7 @@ use crate::traffic::Traffic;
 const DEADLINE_SECONDS: i64 = 600;
 
 #[derive(Clone)]
-pub(crate) struct Status {
+pub(crate) struct ObservedStatus {
     /// Whether it is done.
     pub(crate) verdict: WaitState,
     /// Whether the operator has reconciled it at all.
@@ -67,14 +66,25 @@ impl Hold {
         Self { kind: WaitKind::Approval, reason, message }
     }
 
-    /// `None` unless it is another member's turn.
-    fn turn(group: Option<&GroupStatus>, own: &str) -> Option<Self> {
-        let message = format!("waits while it is the turn of {}", group?.turn_of_another(own)?);
-        Some(Self {
-            kind: WaitKind::Turn,
-            reason: Reason::WaitingForTurn.name().to_owned(),
-            message,
-        })
+    /// What the state alone says.
+    fn of(all: &Summary) -> Option<Self> {
+        match &all.state {
+            RolloutState::TimedPause(step, _) => {
+                Some(Self::pause(format!("pauses after step {step}")))
+            }
+            RolloutState::Paused(_) => Some(Self::pause("is paused".to_owned())),
+            RolloutState::Blocked(blocked) => Some(blocked.into()),
+            RolloutState::Updating(_) => Some(Self {
+                kind: WaitKind::Turn,
+                reason: Reason::WaitingForTurn.name().to_owned(),
+                message: format!("waits while it is the turn of {}", all.turn_of_another()?),
+            }),
+            state => state.has_failed().then(|| Self {
+                kind: WaitKind::Block,
+                reason: all.reason.map_or("", Reason::name).to_owned(),
+                message: all.message.clone(),
+            }),
+        }
     }
 
     fn pause(message: String) -> Self {
@@ -94,55 +104,55 @@ impl From<&Blocked> for Hold {
     }
 }
 
-impl Status {
-    pub(crate) fn of_percent(raw: &Value) -> Result<Self, VerbError> {
-        use statefulset_rollout::{ConditionKind, Phase};
+impl ObservedStatus {
+    /// What both resources have.
+    fn of(all: &Summary, verdict: WaitState, deadline: SignedDuration) -> Self {
+        Self {
+            verdict,
+            is_seen: all.state != RolloutState::Unseen,
+            is_idle: false,
+            step: None,
+            percent: None,
+            domain: all.domain.clone(),
+            updated: all.updated_replicas,
+            stranded: all.stranded.as_ref().map(|it| it.message.clone()),
+            traffic: Traffic::default(),
+            hold: None,
+            timer: if let RolloutState::TimedPause(_, until) = all.state { until } else { None },
+            rollback: all.rollback.clone(),
+            is_rolled_back: false,
+            deadline,
+            interval: SignedDuration::ZERO,
+        }
+    }
+
+    pub(crate) fn of_statefulset_rollout(raw: &Value) -> Result<Self, VerbError> {
         let rollout: StatefulsetRollout = decoded(raw, "statefulsetrollout")?;
-        let (all, status) =
-            (PercentSummary::of(&rollout), StatefulsetRolloutProgress::of(&rollout));
+        let all = Summary::of_statefulset_rollout(&rollout);
         let verdict = wait::check_goals(&rollout, &[Goal::Done]);
         let has_failed = matches!(verdict, WaitState::Failed(_));
-        let rollback = status.conditions.get(ConditionKind::RolledBack).filter(|_| has_failed);
-        let stopped = match status.known_phase() {
-            _ if rollback.is_some() || !all.current => None,
-            Some(Phase::Paused) if rollout.spec.pause_requested() => {
-                Some(Hold::pause("is paused".to_owned()))
-            }
-            Some(Phase::Failed | Phase::Paused) => Some(Hold {
-                kind: WaitKind::Block,
-                reason: status.reason().map_or("", Reason::name).to_owned(),
-                message: status.message.clone(),
-            }),
-            Some(Phase::InProgress) => Hold::turn(status.group.as_ref(), &all.name),
-            _ => None,
-        };
+        let rollback = all.rollback.clone().filter(|_| has_failed);
+        let stopped = Hold::of(&all).filter(|_| rollback.is_none() && all.current);
+        let is_at_rest = matches!(all.state, RolloutState::Healthy | RolloutState::Rejected);
         let seconds = |field: &str, default| {
             SignedDuration::from_secs(raw["spec"][field].as_i64().unwrap_or(default))
         };
         Ok(Self {
-            updated: all.updated_replicas,
-            stranded: status.stranded().map(|it| it.message),
-            is_seen: status.phase.is_some(),
             is_idle: !all.is_partial
-                && (all.updated_replicas >= all.replicas || all.phase == Phase::Done),
-            step: Some(format!("{}%", all.percent)),
+                && (is_at_rest || all.updated_replicas >= i64::from(all.replicas)),
+            step: Some(all.progress()),
             percent: all.percent.try_into().ok(),
-            traffic: Traffic::default(),
             hold: all.blocked.as_ref().map(Hold::from).filter(|_| !has_failed).or(stopped),
-            timer: None,
-            rollback: rollback.map(|it| it.message.clone()),
-            is_rolled_back: has_failed && status.reason() == Some(Reason::RolledBack),
-            deadline: seconds("progressDeadlineSeconds", DEADLINE_SECONDS),
+            rollback,
+            is_rolled_back: has_failed && all.state == RolloutState::RolledBack,
             interval: seconds("minPodEvictionIntervalSeconds", 0),
-            domain: all.domain,
-            verdict,
+            ..Self::of(&all, verdict, seconds("progressDeadlineSeconds", DEADLINE_SECONDS))
         })
     }
 
-    pub(crate) fn of_steps(raw: &Value, workload: Option<&Value>) -> Result<Self, VerbError> {
+    pub(crate) fn of_rollout(raw: &Value, workload: Option<&Value>) -> Result<Self, VerbError> {
         let rollout: Rollout = decoded(raw, "rollout")?;
-        let (all, status) =
-            (StepsSummary::of(&rollout, workload, None), RolloutProgress::of(&rollout));
+        let all = Summary::of_rollout(&rollout, workload, None);
         let check = |goal| {
             wait::rollout::check_goals(&rollout, workload, &all, &[goal], Unready::Tolerated)
         };
@@ -150,41 +160,20 @@ impl Status {
             (Some(blocked), _) => Some(blocked.into()),
             // As a pipeline does, people approve a step only when it has its Pods.
             (_, RolloutState::Approval(step)) => {
-                matches!(check(Goal::Paused), WaitState::Reached(_))
-                    .then(|| Hold::approval(&format!("step {step}")))
+                check(Goal::Paused).is_reached().then(|| Hold::approval(&format!("step {step}")))
             }
-            (_, RolloutState::TimedPause(step, _)) => {
-                Some(Hold::pause(format!("pauses after step {step}")))
-            }
-            (_, RolloutState::Paused(_)) => Some(Hold::pause("is paused".to_owned())),
-            (_, RolloutState::Updating(_)) => Hold::turn(status.group.as_ref(), &all.name),
-            _ => None,
+            _ => Hold::of(&all),
         };
-        let size = usize::try_from(all.step - 1)
-            .ok()
-            .and_then(|index| Some(view::plan::plan(&rollout).ok()?.steps.get(index)?.replicas));
-        let in_step = all.state.is_in_progress()
-            && !matches!(all.state, RolloutState::Held | RolloutState::Beginning);
-        let why = status.conditions.if_true(rollout::ConditionKind::RolledBack);
+        let step =
+            all.current_step().filter(|_| all.is_in_step() && all.state != RolloutState::Beginning);
+        let deadline = cluster::observe::batch_release::progress_deadline(Some(&rollout), workload);
         Ok(Self {
-            verdict: check(Goal::Done),
-            updated: all.updated_replicas,
-            stranded: status.stranded().map(|it| it.message),
-            is_seen: status.phase.is_some(),
-            is_idle: status.known_phase() != Some(rollout::Phase::Progressing)
-                && all.state != RolloutState::Held,
-            step: size
-                .filter(|_| in_step)
-                .map(|it| format!("step {} of {} ({it})", all.step, all.steps)),
-            percent: None,
-            traffic: Traffic::of(&rollout, &status),
+            is_idle: all.phase != rollout::Phase::Progressing && all.state != RolloutState::Held,
+            step: step
+                .map(|it| format!("step {} of {} ({})", it.step, all.plan.len(), it.replicas)),
+            traffic: Traffic::of(&rollout, &RolloutProgress::of(&rollout)),
             hold,
-            timer: if let RolloutState::TimedPause(_, until) = all.state { until } else { None },
-            rollback: why.map(|it| it.message.clone()),
-            is_rolled_back: false,
-            deadline: cluster::observe::batch_release::progress_deadline(Some(&rollout), workload),
-            interval: SignedDuration::ZERO,
-            domain: all.domain.clone(),
+            ..Self::of(&all, check(Goal::Done), deadline)
         })
     }
 }

@@ -13,7 +13,7 @@ use crate::report::{
     WaitKind,
 };
 use crate::stage::Stage;
-use crate::status::{Hold, Status};
+use crate::status::{Hold, ObservedStatus};
 use crate::traffic::Traffic;
 use crate::{Error, Incident, assumptions};
 
@@ -78,7 +78,7 @@ impl Timeline {
     }
 
     /// Notes what is new in a status.
-    pub(crate) fn observe(&mut self, at: Time, status: &Status, is_back: bool) {
+    pub(crate) fn observe(&mut self, at: Time, status: &ObservedStatus, is_back: bool) {
         if is_back && !std::mem::replace(&mut self.is_back, true) {
             self.note(at, EventKind::Rollback, "the rollback begins".to_owned());
         }

@@ -22,7 +22,7 @@ use crate::pace::GROUP_PERIOD;
 
 /// The write that a decision asks for.
 #[derive(Clone, Debug)]
-pub(super) enum Action {
+pub(super) enum MoveOrRollBack {
     /// A write to the StatefulSet or its Pods.
     Move(PodAction),
     /// Put the stable template back into the rollout's spec, and reject this revision.
@@ -31,7 +31,7 @@ pub(super) enum Action {
 
 impl Resource for Observed {
     type Decision = Decision;
-    type Action = Action;
+    type Action = MoveOrRollBack;
 
     const COUNTS_INTERVAL: SignedDuration = SignedDuration::from_secs(2);
     const ANNOUNCES_ACTIONS: bool = true;
@@ -71,9 +71,9 @@ impl Resource for Observed {
             // The decision's timer is that of a failed rollout, which this one is about to stop being.
             true => {
                 let (revision, cause) = (new.update_revision.clone(), new.reason.clone());
-                (Some(Action::RollBack { revision, cause }), None)
+                (Some(MoveOrRollBack::RollBack { revision, cause }), None)
             }
-            false => (decision.action.clone().map(Action::Move), decision.wake),
+            false => (decision.action.clone().map(MoveOrRollBack::Move), decision.wake),
         };
         Plan {
             change: new.change(old),
@@ -91,18 +91,18 @@ impl Resource for Observed {
         }
     }
 
-    fn describe(&self, action: &Action) -> ActionInfo {
+    fn describe(&self, action: &MoveOrRollBack) -> ActionInfo {
         let (name, pods) = match action {
-            Action::Move(action) => (action.name(), action.victims().len()),
-            Action::RollBack { .. } => ("roll-back", 0),
+            MoveOrRollBack::Move(action) => (action.name(), action.victims().len()),
+            MoveOrRollBack::RollBack { .. } => ("roll-back", 0),
         };
         let attempt = Attempt {
             // A corrected spec does not inherit a backoff.
             key: format!("{action:?} {}", self.world.rollout.desired_hash),
             urgent: matches!(
                 action,
-                Action::RollBack { .. }
-                    | Action::Move(
+                MoveOrRollBack::RollBack { .. }
+                    | MoveOrRollBack::Move(
                         PodAction::Apply { .. }
                             | PodAction::SetStrategy { .. }
                             | PodAction::RestoreRevision { .. }
@@ -134,13 +134,18 @@ impl Resource for Observed {
             && scope.caches().is_placement_current(scope.subject, &self.basis)
     }
 
-    async fn act(&self, scope: &Scope<'_>, action: &Action, proceed: MayProceed<'_>) -> ActReport {
+    async fn act(
+        &self,
+        scope: &Scope<'_>,
+        action: &MoveOrRollBack,
+        proceed: MayProceed<'_>,
+    ) -> ActReport {
         match action {
-            Action::Move(action) => {
+            MoveOrRollBack::Move(action) => {
                 act(scope.api_client(), scope.caches(), self, action, proceed).await
             }
             // It moves no Pod, so it does not count as a request in the engine's pacing.
-            Action::RollBack { revision, cause } => ActReport {
+            MoveOrRollBack::RollBack { revision, cause } => ActReport {
                 failed: roll_back(scope.api_client(), self, revision, cause, proceed).await.err(),
                 ..ActReport::default()
             },

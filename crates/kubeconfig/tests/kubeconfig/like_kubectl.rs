@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use kubeconfig::Source;
+use kubeconfig::ConfigSource;
 use serde_json::{Value, json};
 
 use crate::proxy::{self, LOGIN};
@@ -177,7 +177,7 @@ async fn only_files_that_say_nothing_give_way_to_the_service_account() {
     for (name, gives_way) in
         [("missing", true), ("empty", true), ("broken", false), ("config", false)]
     {
-        let source = Source::File(stage.path(name)).or_service_account();
-        assert_eq!(matches!(source, Source::Fallback(_)), gives_way, "{name}");
+        let source = ConfigSource::File(stage.path(name)).or_service_account();
+        assert_eq!(matches!(source, ConfigSource::Fallback(_)), gives_way, "{name}");
     }
 }

@@ -9,7 +9,7 @@ use std::time::Duration;
 use http::{Request, Response};
 use hyper::body::Incoming;
 use hyper_util::rt::TokioIo;
-use kubeconfig::{Connection, Environment, Error, Mode, Options, Source};
+use kubeconfig::{ConfigSource, Connection, Environment, Error, Mode, Options};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use rustls::client::danger::HandshakeSignatureValid;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
@@ -103,9 +103,9 @@ impl Stage {
     }
 
     pub(crate) async fn try_open(&self, environment: Environment) -> Result<Connection, Error> {
-        let source = Source::from_variable(&environment);
+        let source = ConfigSource::from_variable(&environment);
         let options = Options { mode: Mode::Service, context: None, environment };
-        Connection::open(source.unwrap_or(Source::File(self.path("config"))), options).await
+        Connection::open(source.unwrap_or(ConfigSource::File(self.path("config"))), options).await
     }
 
     pub(crate) async fn open(&self, user: &Value) -> Connection {

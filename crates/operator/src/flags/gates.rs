@@ -14,10 +14,10 @@ const ALL_ALPHA: &str = "AllAlpha";
 const ALL_BETA: &str = "AllBeta";
 
 /// Selects a gate's field.
-type Place = fn(&mut Gates) -> &mut bool;
+type GateField = fn(&mut Gates) -> &mut bool;
 
 /// The gates by name.
-const NAMES: [(&str, Place); 4] = [
+const NAMES: [(&str, GateField); 4] = [
     ("AdvancedDeployment", |gates| &mut gates.advanced_deployment),
     ("KeepWorkloadPausedOnRolloutDeletion", |gates| {
         &mut gates.keep_workload_paused_on_rollout_deletion

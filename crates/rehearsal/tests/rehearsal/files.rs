@@ -9,7 +9,7 @@ use crate::fixtures::*;
 
 #[test]
 fn a_statefulset_goes_in_waves_of_its_budget_from_the_highest_ordinal() {
-    for objects in [by_steps("StatefulSet"), by_percent()] {
+    for objects in [with_rollout("StatefulSet"), with_statefulset_rollout()] {
         let report = play(&objects, exact());
         assert_eq!((report.outcome, report.end.new_ready), (Outcome::Finishes, 8));
         assert_about(report.seconds, 4.0 * 21.0);
@@ -20,7 +20,7 @@ fn a_statefulset_goes_in_waves_of_its_budget_from_the_highest_ordinal() {
 
 #[test]
 fn a_deployment_counts_its_surge_pods() {
-    let report = play(&by_steps("Deployment"), exact());
+    let report = play(&with_rollout("Deployment"), exact());
     assert_eq!((report.outcome, report.fewest_ready.pods), (Outcome::Finishes, 6));
     let most = report.samples.iter().map(|it| it.counts.ready() + it.counts.unready).max();
     assert_eq!(most, Some(10));
@@ -64,7 +64,7 @@ fn a_step_that_leaves_no_old_pod_shows_that_the_new_one_gets_every_request() {
 
 #[test]
 fn the_same_seed_gives_the_same_bytes_and_another_seed_others() {
-    for objects in [by_steps("Deployment"), by_percent()] {
+    for objects in [with_rollout("Deployment"), with_statefulset_rollout()] {
         let bytes = |seed| {
             let report = play(&objects, Options { seed, ..Options::default() });
             serde_json::to_string(&rehearsal::Report { seed: 0, ..report }).unwrap()
@@ -77,7 +77,7 @@ fn the_same_seed_gives_the_same_bytes_and_another_seed_others() {
 
 #[test]
 fn budgets_that_let_no_pod_go_are_found_with_their_remedies() {
-    for mut objects in [by_steps("StatefulSet"), by_percent()] {
+    for mut objects in [with_rollout("StatefulSet"), with_statefulset_rollout()] {
         objects.pop();
         for (budgets, reason, remedy) in [
             (vec![budget("web", 0)], "BudgetNeverAllows", "kubectl patch pdb/web "),
@@ -97,7 +97,7 @@ fn a_budget_counts_the_other_workloads_that_it_selects() {
     other["metadata"]["name"] = "other".into();
     other["spec"]["selector"]["matchLabels"]["app"] = "other".into();
     other["spec"]["template"]["metadata"]["labels"]["app"] = "other".into();
-    let mut objects = by_steps("StatefulSet");
+    let mut objects = with_rollout("StatefulSet");
     objects[2]["spec"] = json!({"minAvailable": 13, "selector": {"matchLabels": {"team": "shop"}}});
     objects.extend([other, object("v1", "ConfigMap", "web", &json!({}))]);
     let report = play(&objects, exact());
@@ -107,7 +107,7 @@ fn a_budget_counts_the_other_workloads_that_it_selects() {
 
 #[test]
 fn images_annotations_and_outside_controllers_do_not_change_how_pods_behave() {
-    let mut objects = by_steps("StatefulSet");
+    let mut objects = with_rollout("StatefulSet");
     let template = &mut objects[1]["spec"]["template"];
     template["metadata"]["annotations"] = json!({"simcluster.sluice.dev/startup": "1h"});
     template["spec"] = json!({
@@ -126,10 +126,10 @@ fn images_annotations_and_outside_controllers_do_not_change_how_pods_behave() {
 
 #[test]
 fn a_deadline_shorter_than_the_start_up_is_named_as_the_cause() {
-    let mut rolled_back = by_steps("Deployment");
+    let mut rolled_back = with_rollout("Deployment");
     rolled_back[0]["spec"]["onFailure"] = "RollBack".into();
     for (mut objects, outcome) in
-        [(by_percent(), Outcome::NeverFinishes), (rolled_back, Outcome::RolledBack)]
+        [(with_statefulset_rollout(), Outcome::NeverFinishes), (rolled_back, Outcome::RolledBack)]
     {
         objects[0]["spec"]["progressDeadlineSeconds"] = 10.into();
         let report = play(&objects, exact());
@@ -142,7 +142,9 @@ fn a_deadline_shorter_than_the_start_up_is_named_as_the_cause() {
 
 #[test]
 fn a_bad_version_stops_at_its_first_step_or_is_rolled_back() {
-    for mut objects in [by_steps("Deployment"), by_steps("StatefulSet"), by_percent()] {
+    for mut objects in
+        [with_rollout("Deployment"), with_rollout("StatefulSet"), with_statefulset_rollout()]
+    {
         let bad = || Options { fail: Some(IntOrPercent::Percent(100)), ..exact() };
         let held = play(&objects, bad());
         assert_eq!((held.outcome, held.end.unready), (Outcome::NeverFinishes, 2));
@@ -162,7 +164,10 @@ fn a_bad_version_stops_at_its_first_step_or_is_rolled_back() {
 
 #[test]
 fn a_small_share_of_failures_is_at_least_one_pod() {
-    let report = play(&by_percent(), Options { fail: Some(IntOrPercent::Percent(2)), ..exact() });
+    let report = play(
+        &with_statefulset_rollout(),
+        Options { fail: Some(IntOrPercent::Percent(2)), ..exact() },
+    );
     assert_eq!((report.outcome, report.end.unready), (Outcome::NeverFinishes, 1));
 }
 
@@ -180,13 +185,13 @@ fn a_pod_that_fails_in_the_last_step_has_a_way_back() {
 
 #[test]
 fn approvals_and_timed_pauses_take_their_time() {
-    for objects in [by_steps("StatefulSet"), by_percent()] {
+    for objects in [with_rollout("StatefulSet"), with_statefulset_rollout()] {
         let report =
             play(&objects, Options { approve_after: Duration::from_secs(3600), ..exact() });
         assert_about(report.seconds, 3600.0 + 4.0 * 21.0);
         assert_eq!(report.waits.iter().filter(|it| it.kind == WaitKind::Approval).count(), 1);
     }
-    let mut objects = by_steps("StatefulSet");
+    let mut objects = with_rollout("StatefulSet");
     objects[0]["spec"]["strategy"]["canary"]["steps"][0]["pause"] = json!({"duration": 7200});
     assert_about(play(&objects, exact()).seconds, 7200.0 + 4.0 * 21.0);
 }
@@ -195,7 +200,7 @@ fn approvals_and_timed_pauses_take_their_time() {
 fn a_lost_pod_goes_beyond_the_budget() {
     let lost = with_incident(10, IncidentKind::LosePod(Some("web-0".to_owned())));
     let options = Options { min_available: Some(IntOrPercent::Percent(75)), ..lost };
-    let report = play(&by_steps("StatefulSet"), options);
+    let report = play(&with_rollout("StatefulSet"), options);
     assert_eq!((report.outcome, report.fewest_ready.pods), (Outcome::Finishes, 5));
     assert!(report.has_too_few());
 }
@@ -203,13 +208,13 @@ fn a_lost_pod_goes_beyond_the_budget() {
 #[test]
 fn a_lost_node_stops_a_statefulset_but_not_a_deployment() {
     let lost = || with_incident(10, IncidentKind::LoseNode(Some("node-0".to_owned())));
-    assert_eq!(play(&by_steps("StatefulSet"), lost()).outcome, Outcome::NeverFinishes);
-    assert_eq!(play(&by_steps("Deployment"), lost()).outcome, Outcome::Finishes);
+    assert_eq!(play(&with_rollout("StatefulSet"), lost()).outcome, Outcome::NeverFinishes);
+    assert_eq!(play(&with_rollout("Deployment"), lost()).outcome, Outcome::Finishes);
 }
 
 #[test]
 fn pods_that_a_scaling_adds_are_released_too_and_are_not_missing() {
-    for objects in [by_steps("Deployment"), by_percent()] {
+    for objects in [with_rollout("Deployment"), with_statefulset_rollout()] {
         let scaled = with_incident(10, IncidentKind::Scale(16));
         let report =
             play(&objects, Options { min_available: Some(IntOrPercent::Percent(50)), ..scaled });
@@ -220,7 +225,7 @@ fn pods_that_a_scaling_adds_are_released_too_and_are_not_missing() {
 
 #[test]
 fn several_runs_report_the_worst_which_its_seed_replays() {
-    let objects = by_percent();
+    let objects = with_statefulset_rollout();
     let mut report = play(&objects, Options { runs: 4, ..Options::default() });
     let runs = report.runs.take().unwrap();
     let seconds = runs.seconds.unwrap();
@@ -232,15 +237,18 @@ fn several_runs_report_the_worst_which_its_seed_replays() {
 #[test]
 fn bad_input_is_refused_with_its_place() {
     let refusal = |objects: &[_], options| try_play(objects, options).unwrap_err().to_string();
-    let mut mismatched = by_steps("Deployment");
+    let mut mismatched = with_rollout("Deployment");
     mismatched[1]["spec"]["selector"]["matchLabels"]["app"] = "other".into();
     let unknown = with_incident(1, IncidentKind::LosePod(Some("web-9".to_owned())));
     for (error, start) in [
         (refusal(&mismatched, exact()), "web.yaml:2: Deployment web: "),
         (refusal(&[rollout("Deployment")], exact()), "web.yaml:1: Rollout web: its workload"),
-        (refusal(&by_percent(), unknown), "--lose-pod: statefulsetrollout default/web has no Pod"),
         (
-            refusal(&by_percent(), with_incident(1, IncidentKind::Scale(20_001))),
+            refusal(&with_statefulset_rollout(), unknown),
+            "--lose-pod: statefulsetrollout default/web has no Pod",
+        ),
+        (
+            refusal(&with_statefulset_rollout(), with_incident(1, IncidentKind::Scale(20_001))),
             "statefulsetrollout default/web would have 20001 Pods",
         ),
     ] {

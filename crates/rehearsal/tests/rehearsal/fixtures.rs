@@ -42,11 +42,11 @@ pub(crate) fn budget(name: &str, max_unavailable: u32) -> Value {
 }
 
 /// The rollout comes first.
-pub(crate) fn by_steps(kind: &str) -> Vec<Value> {
+pub(crate) fn with_rollout(kind: &str) -> Vec<Value> {
     vec![rollout(kind), workload(kind, "web:v2"), budget("web", 2)]
 }
 
-pub(crate) fn by_percent() -> Vec<Value> {
+pub(crate) fn with_statefulset_rollout() -> Vec<Value> {
     let spec =
         json!({"percent": 25, "statefulset": {"spec": workload("StatefulSet", "web:v2")["spec"]}});
     vec![

@@ -25,7 +25,7 @@ fn per_zone(objects: &[Value]) -> Vec<Value> {
 
 #[test]
 fn a_members_time_includes_the_turns_and_approvals_before_it() {
-    for objects in [by_steps("StatefulSet"), by_percent()] {
+    for objects in [with_rollout("StatefulSet"), with_statefulset_rollout()] {
         let report = play(
             &per_zone(&objects),
             Options { approve_after: Duration::from_secs(1800), ..exact() },
@@ -50,7 +50,7 @@ fn a_members_time_includes_the_turns_and_approvals_before_it() {
 
 #[test]
 fn a_bad_version_never_gets_past_the_first_member() {
-    for mut objects in [by_steps("StatefulSet"), by_percent()] {
+    for mut objects in [with_rollout("StatefulSet"), with_statefulset_rollout()] {
         objects[0]["spec"]["onFailure"] = "RollBack".into();
         let report = play(
             &per_zone(&objects),
@@ -68,9 +68,9 @@ fn a_bad_version_never_gets_past_the_first_member() {
 
 #[test]
 fn a_lost_node_is_tolerated_or_blocks_and_never_rolls_back() {
-    let mut on_delete = by_steps("StatefulSet");
+    let mut on_delete = with_rollout("StatefulSet");
     on_delete[1]["spec"]["updateStrategy"] = json!({"type": "OnDelete"});
-    for mut objects in [on_delete, by_percent()] {
+    for mut objects in [on_delete, with_statefulset_rollout()] {
         objects[0]["spec"]["onFailure"] = "RollBack".into();
         let lost = || with_incident(1, IncidentKind::LoseNode(Some("node-0".to_owned())));
         let blocked = play(&objects, lost());

@@ -86,7 +86,7 @@ fn collection(object: &Value) -> String {
 
 #[test]
 fn a_role_that_can_only_read_is_enough_and_start_up_times_are_the_live_ones() {
-    for objects in [by_steps("StatefulSet"), by_percent()] {
+    for objects in [with_rollout("StatefulSet"), with_statefulset_rollout()] {
         let report = in_virtual_time(async { Live::with(&objects).await.rehearse(&[]).await });
         assert_eq!((report.outcome, report.release), (Outcome::Finishes, Release::MadeUp));
         assert_eq!((report.fewest_ready.pods, report.end.new_ready), (6, 8));
@@ -101,7 +101,7 @@ fn a_role_that_can_only_read_is_enough_and_start_up_times_are_the_live_ones() {
 fn a_release_goes_on_from_the_middle_with_or_without_new_files() {
     for kind in ["StatefulSet", "Deployment"] {
         in_virtual_time(async {
-            let live = Live::with(&by_steps(kind)).await;
+            let live = Live::with(&with_rollout(kind)).await;
             live.patch(&workload(kind, "web:v3")).await;
             // Its first two Pods are still starting.
             live.wait(15).await;
@@ -149,7 +149,7 @@ fn a_live_cloneset_is_rehearsed_at_rest_and_from_the_middle_of_a_release() {
 #[test]
 fn the_files_can_add_the_rollout_or_change_the_live_budget() {
     in_virtual_time(async {
-        let live = Live::with(&by_steps("StatefulSet")[1..]).await;
+        let live = Live::with(&with_rollout("StatefulSet")[1..]).await;
         let mut wider = budget("web", 0);
         wider["spec"] = json!({"minAvailable": 4, "selector": wider["spec"]["selector"]});
         let report = live.rehearse(&[rollout("StatefulSet"), wider]).await;
@@ -166,7 +166,7 @@ fn a_broken_pod_of_another_workload_keeps_using_up_a_shared_budget() {
     (other["metadata"]["name"], other["spec"]["replicas"]) = ("other".into(), 1.into());
     other["spec"]["selector"]["matchLabels"]["app"] = "other".into();
     other["spec"]["template"]["metadata"]["labels"]["app"] = "other".into();
-    let mut objects = by_steps("StatefulSet");
+    let mut objects = with_rollout("StatefulSet");
     objects[2]["spec"]["selector"] = json!({"matchLabels": {"team": "shop"}});
     objects.push(other);
     let report = in_virtual_time(async { Live::with(&objects).await.rehearse(&[]).await });
@@ -175,7 +175,7 @@ fn a_broken_pod_of_another_workload_keeps_using_up_a_shared_budget() {
 
 #[test]
 fn the_live_members_of_a_group_are_played_together() {
-    for objects in [by_steps("StatefulSet"), by_percent()] {
+    for objects in [with_rollout("StatefulSet"), with_statefulset_rollout()] {
         let objects = ["web", "api"].map(|name| member(&objects, name)).concat();
         let report = in_virtual_time(async { Live::with(&objects).await.rehearse(&[]).await });
         assert_eq!(report.outcome, Outcome::Finishes, "{:?}", report.cause);

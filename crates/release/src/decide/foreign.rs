@@ -10,16 +10,18 @@ use super::reasons::ReasonScope;
 use crate::live::{ObjectKind, WorkloadObjects};
 use crate::model::{Moment, ReasonCode};
 use crate::record::{
-    Attempt, AttemptResult, Baseline, ForeignChange, ReleaseRecord, Sighting, TargetRecord,
+    Attempt, AttemptResult, Baseline, ForeignChange, FoundWorkload, ReleaseRecord, TargetRecord,
     TemplateId,
 };
 
-pub(super) fn sighting(live: WorkloadObjects<'_>) -> Sighting {
+pub(super) fn found_workload(live: WorkloadObjects<'_>) -> FoundWorkload {
     let owned = |text: &Option<Box<str>>| text.as_deref().map(str::to_owned);
     let attempt = live.rollout.and_then(|it| owned(&it.common().attempt));
-    let Some(source) = live.source() else { return Sighting { attempt, ..Sighting::default() } };
+    let Some(source) = live.source() else {
+        return FoundWorkload { attempt, ..FoundWorkload::default() };
+    };
     let (metadata, set) = (source.metadata, source.set);
-    Sighting {
+    FoundWorkload {
         template: Some(TemplateId {
             identity: owned(&metadata.identity),
             pod_spec: set.pod_spec.to_string(),
@@ -63,7 +65,7 @@ pub(super) fn baseline(
     match live {
         Some(live) => {
             baseline.absent = false;
-            baseline.accept(&sighting(live));
+            baseline.accept(&found_workload(live));
         }
         None => baseline.absent |= before.is_none(),
     }
@@ -83,7 +85,7 @@ pub(super) fn fence(release: &str, target: &TargetRecord) -> String {
 }
 
 /// Whether the workload has the mark of a pause or cancellation that the database lacks.
-fn has_lost_stop(release: &str, target: &TargetRecord, found: &Sighting) -> bool {
+fn has_lost_stop(release: &str, target: &TargetRecord, found: &FoundWorkload) -> bool {
     let is_new = |name: &&String| !target.setup.baseline.names.contains(*name);
     // After a cancellation that the database has, only a rollback writes again.
     let cancelled = found.cancelled.as_ref().filter(is_new).is_some_and(|it| it == release);
@@ -101,7 +103,7 @@ pub(super) fn objection(
     target: &TargetRecord,
     live: WorkloadObjects<'_>,
 ) -> Option<ReasonCode> {
-    let (found, baseline) = (sighting(live), &target.setup.baseline);
+    let (found, baseline) = (found_workload(live), &target.setup.baseline);
     let receipt = target.observed.receipt.as_ref();
     if has_lost_stop(release, target, &found) {
         return Some(ReasonCode::UnknownRelease);
@@ -146,7 +148,7 @@ pub(super) fn objection(
 pub(super) fn doubts<'a>(
     release: &'a ReleaseRecord,
     target: &'a TargetRecord,
-) -> impl Iterator<Item = (&'a str, &'a Sighting)> {
+) -> impl Iterator<Item = (&'a str, &'a FoundWorkload)> {
     let moves_on = target
         .attempt()
         .is_some_and(|it| !it.rolling_back && it.result != Some(AttemptResult::Reached));
@@ -166,7 +168,7 @@ pub(super) fn may_lag(
     live: WorkloadObjects<'_>,
     code: ReasonCode,
 ) -> bool {
-    if has_lost_stop(release, target, &sighting(live)) {
+    if has_lost_stop(release, target, &found_workload(live)) {
         return false;
     }
     let metadata = live.source().map(|it| it.metadata);
@@ -198,7 +200,7 @@ pub(super) fn describe(
     release: &str,
     scope: &ReasonScope,
     code: ReasonCode,
-    mut found: Sighting,
+    mut found: FoundWorkload,
     since: Moment,
 ) -> ForeignChange {
     let ReasonScope { cluster, namespace, name, kind, .. } = scope;

@@ -11,7 +11,7 @@ use crate::live::{
 };
 use crate::model::{CallbackRequest, CallbackResult, Moment, ReasonCode};
 use crate::record::{
-    AttemptResult, ClusterReport, ForeignChange, ReleaseRecord, Sighting, TargetRecord,
+    AttemptResult, ClusterReport, ForeignChange, FoundWorkload, ReleaseRecord, TargetRecord,
     WriteReceipt,
 };
 use crate::settings::ReleaseTimings;
@@ -25,7 +25,7 @@ pub enum WriteError {
     Halfway(WriteReceipt),
     Refused(ReasonCode, String),
     /// The workload is not the target's to replace.
-    Foreign(ReasonCode, Box<Sighting>),
+    Foreign(ReasonCode, Box<FoundWorkload>),
 }
 
 /// The result of bringing one cluster up to `wanted`.
@@ -236,7 +236,7 @@ pub fn ended(release: &mut ReleaseRecord, fleet: &FleetCache, reaches: impl Fn(S
             observed.updated = source.set.updated;
         }
         if let Some(code) = objection {
-            note(target, foreign::describe(id, &scope, code, foreign::sighting(live), since));
+            note(target, foreign::describe(id, &scope, code, foreign::found_workload(live), since));
         }
     }
 }
@@ -277,7 +277,7 @@ fn is_foreign(
     if target.written < target.wanted {
         let code = ReasonCode::UnknownRelease;
         if !target.is_ahead() && foreign::evident(release, target, live) == Some(code) {
-            let found = foreign::sighting(live);
+            let found = foreign::found_workload(live);
             block(target, foreign::describe(release, scope, code, found, now), now);
         }
         return target.observed.foreign.is_some();
@@ -293,7 +293,11 @@ fn is_foreign(
     if overdue || !foreign::may_lag(release, target, live, code) {
         target.observed.seen = true;
         target.observed.updated = live.source().map_or(0, |it| it.set.updated);
-        block(target, foreign::describe(release, scope, code, foreign::sighting(live), now), now);
+        block(
+            target,
+            foreign::describe(release, scope, code, foreign::found_workload(live), now),
+            now,
+        );
     }
     true
 }

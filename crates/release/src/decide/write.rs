@@ -5,7 +5,7 @@ use bedrock::ServiceKind;
 use super::foreign;
 use crate::live::{AnyRollout, WorkloadObjects};
 use crate::model::{ReasonCode, ReleaseOutcome};
-use crate::record::{Attempt, ReleaseRecord, Sighting, TargetRecord};
+use crate::record::{Attempt, FoundWorkload, ReleaseRecord, TargetRecord};
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum NextWrite<'a> {
@@ -17,7 +17,7 @@ pub enum NextWrite<'a> {
     /// still under way then fails, and a restored database learns of the stop.
     Fence(String),
     /// The workload is not the target's to replace.
-    Refuse(ReasonCode, Box<Sighting>),
+    Refuse(ReasonCode, Box<FoundWorkload>),
     /// This other cluster shows that the database has lost requests.
     Doubt(String),
     /// The objects have the attempt's spec. Write its percentage and pause.
@@ -45,7 +45,7 @@ pub fn next<'a>(
             return NextWrite::Doubt(cluster.to_owned());
         }
         return match objection {
-            Some(code) => NextWrite::Refuse(code, Box::new(foreign::sighting(live))),
+            Some(code) => NextWrite::Refuse(code, Box::new(foreign::found_workload(live))),
             None if has_spec(attempt) => NextWrite::Progress(attempt),
             None => NextWrite::Spec(attempt, replicas(target, live)),
         };

@@ -100,8 +100,9 @@ impl NamespaceCache {
     }
 
     pub fn all_rollouts(&self) -> impl Iterator<Item = AnyRollout<'_>> {
-        let by_percent = all(&self.statefulset_rollouts).map(AnyRollout::StatefulsetRollout);
-        by_percent.chain(all(&self.rollouts).map(AnyRollout::Rollout))
+        let statefulset_rollouts =
+            all(&self.statefulset_rollouts).map(AnyRollout::StatefulsetRollout);
+        statefulset_rollouts.chain(all(&self.rollouts).map(AnyRollout::Rollout))
     }
 
     pub fn workload(&self, name: &str, kind: ServiceKind) -> WorkloadObjects<'_> {

@@ -21,7 +21,7 @@ pub struct TemplateId {
 /// A workload at one moment.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Sighting {
+pub struct FoundWorkload {
     /// `None` if there was no workload.
     pub template: Option<TemplateId>,
     /// The release that wrote the template.
@@ -41,7 +41,7 @@ pub struct Sighting {
 /// A workload that is not what its target left there, and that no request has accepted.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ForeignChange {
-    pub found: Sighting,
+    pub found: FoundWorkload,
     pub reason: StateReason,
 }
 
@@ -69,7 +69,7 @@ impl TemplateId {
     }
 }
 
-impl Sighting {
+impl FoundWorkload {
     pub(crate) fn identity(&self) -> Option<&String> {
         self.template.as_ref()?.identity.as_ref()
     }
@@ -81,7 +81,7 @@ impl Sighting {
 }
 
 impl Baseline {
-    pub(crate) fn accept(&mut self, found: &Sighting) {
+    pub(crate) fn accept(&mut self, found: &FoundWorkload) {
         self.names.extend(found.names().cloned());
         match &found.template {
             Some(template) => {

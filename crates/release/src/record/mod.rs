@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use crate::model::{GitSource, Moment};
 
-pub use baseline::{Baseline, ForeignChange, Sighting, TemplateId};
+pub use baseline::{Baseline, ForeignChange, FoundWorkload, TemplateId};
 pub use check::{CheckAnswer, CheckStanding};
 pub use freeze::{Freeze, FreezeStanding};
 pub use release::{AcceptedRequest, ReleaseDetails, ReleaseRecord};

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use cluster::Clock;
-use kubeconfig::{Connection, Environment, Mode, Options, Source};
+use kubeconfig::{ConfigSource, Connection, Environment, Mode, Options};
 use release::ReleaseSettings;
 use release::ids::sha256_hex;
 use release::settings::ClusterSettings;
@@ -86,9 +86,9 @@ impl Fleet {
     ) -> Result<(), kubeconfig::Error> {
         let environment = Environment::current();
         let source = match file {
-            _ if cluster.in_cluster => Source::ServiceAccount,
-            Some(path) => Source::File(path.to_owned()),
-            None => Source::default_files(&environment),
+            _ if cluster.in_cluster => ConfigSource::ServiceAccount,
+            Some(path) => ConfigSource::File(path.to_owned()),
+            None => ConfigSource::default_files(&environment),
         };
         let options =
             Options { mode: Mode::Service, context: cluster.context.clone(), environment };

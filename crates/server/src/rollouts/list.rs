@@ -6,7 +6,7 @@ use release::model::{ListQuery, RolloutCounts, RolloutKind, RolloutList, Rollout
 use release::{Caller, Refusal};
 use view::Activity;
 
-use super::row::Place;
+use super::row::LocatedEntry;
 use super::{Rollouts, gaps};
 
 /// Those that need somebody first, then by urgency, name, namespace and cluster.
@@ -39,7 +39,7 @@ impl Rollouts {
             }
             for (_, scope) in cluster.scopes() {
                 for (key, entry) in scope.entries.iter().filter(|(key, _)| may_view(Some(&key.0))) {
-                    let at = Place { name, cluster, scope, key, entry };
+                    let at = LocatedEntry { name, cluster, scope, key, entry };
                     let (activity, needs_you) = (at.activity().0, self.needs_you(at));
                     namespaces.insert(&key.0);
                     if !matches(at, query, text.as_deref()) {
@@ -69,7 +69,7 @@ impl Rollouts {
     }
 }
 
-fn matches(at: Place<'_>, query: &RolloutQuery, text: Option<&str>) -> bool {
+fn matches(at: LocatedEntry<'_>, query: &RolloutQuery, text: Option<&str>) -> bool {
     let rollout = &at.entry.rollout;
     let fields: [&str; 5] =
         [&at.key.1, &rollout.workload, &at.key.0, &rollout.summary.version, at.name];

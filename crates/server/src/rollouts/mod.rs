@@ -126,7 +126,7 @@ impl Rollouts {
             let remedy = gaps.into_iter().next().map(|gap| gap.message);
             return Err(Refusal { remedy, ..missing() });
         };
-        let at = row::Place { name: &key.cluster, cluster, scope, key: found, entry };
+        let at = row::LocatedEntry { name: &key.cluster, cluster, scope, key: found, entry };
         let is_manual = self.is_manual(at);
         Ok(Located { entry: entry.clone(), row: self.row(caller, at), is_manual })
     }

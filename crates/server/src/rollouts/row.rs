@@ -10,7 +10,7 @@ use crate::fleet::{ClusterRollouts, Entry, EntryKey, RowSummary, ScopeRollouts};
 
 /// An entry and what is around it.
 #[derive(Clone, Copy)]
-pub(super) struct Place<'a> {
+pub(super) struct LocatedEntry<'a> {
     /// The cluster's.
     pub name: &'a str,
     pub cluster: &'a ClusterRollouts,
@@ -19,11 +19,16 @@ pub(super) struct Place<'a> {
     pub entry: &'a Entry,
 }
 
-impl Place<'_> {
+impl LocatedEntry<'_> {
     /// Its activity, and since when.
     pub(super) fn activity(self) -> (Activity, Option<Moment>) {
         let summary = &self.entry.rollout.summary;
-        match summary.needs_operator.then(|| self.cluster.unattended.get(&self.key.0)).flatten() {
+        match summary
+            .activity
+            .needs_operator()
+            .then(|| self.cluster.unattended.get(&self.key.0))
+            .flatten()
+        {
             Some(since) => (Activity::Stuck, Some(*since)),
             None => (summary.activity, summary.since),
         }
@@ -61,7 +66,7 @@ pub(super) fn with_summary(row: RolloutRow, summary: &RowSummary) -> RolloutRow 
 }
 
 impl Rollouts {
-    pub(super) fn needs_you(&self, at: Place<'_>) -> bool {
+    pub(super) fn needs_you(&self, at: LocatedEntry<'_>) -> bool {
         let shows_releases = self.server.as_ref().is_some_and(|it| it.shows_releases);
         let is_counted = shows_releases && self.claim(at).is_some_and(|it| !it.retired);
         !is_counted && needs_somebody(at.activity().0, at.entry, || self.is_manual(at))
@@ -69,7 +74,7 @@ impl Rollouts {
 
     /// A release's rollout also waits for other clusters, for a freeze's end, or to go on by itself.
     /// And a cancel leaves it paused.
-    pub(super) fn is_manual(&self, at: Place<'_>) -> bool {
+    pub(super) fn is_manual(&self, at: LocatedEntry<'_>) -> bool {
         let claim = self.claim(at).filter(|it| !it.retired);
         let Some((claim, server)) = claim.zip(self.server.as_ref()) else { return true };
         server.catalog.active.values().any(|release| {
@@ -79,7 +84,7 @@ impl Rollouts {
         })
     }
 
-    pub(super) fn row(&self, caller: &Caller, at: Place<'_>) -> RolloutRow {
+    pub(super) fn row(&self, caller: &Caller, at: LocatedEntry<'_>) -> RolloutRow {
         let ((namespace, name, kind), rollout) = (at.key.clone(), &at.entry.rollout);
         let word = rollout.kind.map_or("workload", kind::word);
         let row = RolloutRow {
@@ -106,7 +111,7 @@ impl Rollouts {
         RolloutRow { activity, since, message, ..row }
     }
 
-    fn claim(&self, at: Place<'_>) -> Option<&Claim> {
+    fn claim(&self, at: LocatedEntry<'_>) -> Option<&Claim> {
         let claim = self.server.as_ref()?.catalog.claim_at(&at.entry.rollout.workload, at.name)?;
         let namespace = claim.namespace.as_ref().or(at.cluster.own.as_ref())?;
         (*namespace == at.key.0).then_some(claim)
@@ -114,7 +119,7 @@ impl Rollouts {
 
     /// A claim decides. Without one, the marks of a launch mean another server's release, or one
     /// under another name of this cluster.
-    fn owner(&self, caller: &Caller, at: Place<'_>) -> Option<OwningRelease> {
+    fn owner(&self, caller: &Caller, at: LocatedEntry<'_>) -> Option<OwningRelease> {
         let launch = at.entry.rollout.launch.as_deref();
         let url = launch.map(|it| it.url.as_str());
         match (self.claim(at), &self.server) {

@@ -21,13 +21,13 @@ use crate::store::{StoreError, Tx};
 const PLAN_RETRIES: u8 = 3;
 
 /// What a plan takes from the store.
-struct Ground {
+struct StoredInputs {
     latest: Vec<ReleaseRecord>,
     claims: Vec<Claim>,
     freezes: Vec<Freeze>,
 }
 
-impl Ground {
+impl StoredInputs {
     async fn read(tx: &mut Tx, request: &LaunchRequest, now: Moment) -> Result<Self, StoreError> {
         let LaunchRequest { service, stage, .. } = request;
         let mut freezes = tx.open_freezes(now).await?;
@@ -103,9 +103,9 @@ impl Releases {
                 return Ok(answer);
             }
             let version = self.describe_version(&mut tx, planned.record, planned.file).await?;
-            let ground = Ground::read(&mut tx, request, self.now()).await?;
-            if version.is_new == planned.is_new && planned_on.is_still(&ground) {
-                break (tx, draft, version, ground.latest);
+            let inputs = StoredInputs::read(&mut tx, request, self.now()).await?;
+            if version.is_new == planned.is_new && planned_on.is_still(&inputs) {
+                break (tx, draft, version, inputs.latest);
             }
             if retries.next().is_none() {
                 return Err(plan_changed(draft.plan).into());
@@ -171,15 +171,15 @@ impl Releases {
         caller: &Caller,
         request: &LaunchRequest,
         role: AccessRole,
-    ) -> Result<(LaunchDraft, ResolvedVersion, Ground), ServiceError> {
+    ) -> Result<(LaunchDraft, ResolvedVersion, StoredInputs), ServiceError> {
         let (record, file) = self.version_to_launch(turn, caller, request).await?;
         let mut tx = self.database().snapshot().await?;
         let version = self.describe_version(&mut tx, record, file).await?;
-        let ground = Ground::read(&mut tx, request, self.now()).await?;
+        let inputs = StoredInputs::read(&mut tx, request, self.now()).await?;
         let history = tx.history(&request.service, &version.record.name).await?;
         let images = tx.known_images(&request.service).await?;
         drop(tx);
-        let (stable, answers) = self.ask_clusters(request, &version.file, &ground.claims).await;
+        let (stable, answers) = self.ask_clusters(request, &version.file, &inputs.claims).await;
         self.fleet().read_leases_for(request, &version.file).await;
         let (service, caller, request) = (self.clone(), caller.clone(), request.clone());
         let work = move || {
@@ -190,13 +190,13 @@ impl Releases {
                 request: &request,
                 version: &version.record,
                 file: &version.file,
-                latest: &ground.latest,
+                latest: &inputs.latest,
                 history: &history,
                 images: &images,
                 ownership: Ownership {
                     service: &request.service,
                     stage: &request.stage,
-                    claims: &ground.claims,
+                    claims: &inputs.claims,
                     fleet: &fleet,
                     viewer,
                     role,
@@ -207,9 +207,9 @@ impl Releases {
                 viewer,
             })?;
             if draft.plan.repeat.is_none() {
-                freeze::hold_launch(&mut draft, &ground.freezes, &request, &ground.latest, viewer);
+                freeze::hold_launch(&mut draft, &inputs.freezes, &request, &inputs.latest, viewer);
             }
-            Ok((draft, version, ground))
+            Ok((draft, version, inputs))
         };
         self.0.workers.run(turn, work).await
     }

@@ -59,13 +59,13 @@ impl Releases {
         };
         let (viewer, missing) = (self.viewer(&call.caller), || not_found(format!("release {id}")));
         let before = tx.release(id).await?.ok_or_else(missing)?;
-        let standing = |release: &ReleaseRecord| match verb {
+        let audited_state = |release: &ReleaseRecord| match verb {
             ReleaseVerb::Promote => format!("{}%", release.phase()),
             ReleaseVerb::Rollback => release.version.clone(),
             _ => release.outcome().map_or(release.state().name(), |it| it.name()).to_owned(),
         };
         (entry.service, entry.stage) = (Some(before.service.clone()), Some(before.stage.clone()));
-        entry.before = Some(standing(&before));
+        entry.before = Some(audited_state(&before));
         if !viewer.may_view(&before.service, &before.stage) {
             return Err(missing());
         }
@@ -100,7 +100,7 @@ impl Releases {
         if request.validate_only {
             return Ok(VerbResponse { release: view, results: effect.results });
         }
-        entry.after = effect.to_version.or_else(|| Some(standing(&effect.release)));
+        entry.after = effect.to_version.or_else(|| Some(audited_state(&effect.release)));
         entry.message = overrides(&effect.release);
         tx.audit(entry).await?;
         save_verb(&mut tx, &before, &effect.release).await?;

@@ -32,7 +32,7 @@ use crate::model::{
 use crate::record::{AcceptedRequest, ReleaseDetails, ReleaseRecord, TargetRecord, VersionRecord};
 pub use check::FoundChecks;
 use obstacle::evicts;
-use repeat::{Place, Presence};
+use repeat::{ClusterAtLaunch, Presence};
 use way_back::Origin;
 pub use way_back::{KnownImages, StableTemplates};
 
@@ -188,7 +188,7 @@ impl Planner<'_> {
         let mut target = self.target(cluster, cache, live, previous.map(|(_, it)| it), origin);
         target.objects = self.store(&objects);
         self.note_images(&objects);
-        let place = Place { cache, live, previous, objects: &objects };
+        let place = ClusterAtLaunch { cache, live, previous, objects: &objects };
         if !target.setup.first_install {
             self.set_way_back(place, origin, &mut target);
         }

@@ -31,7 +31,7 @@ pub(super) enum Presence<'a> {
 
 /// One cluster, as a launch finds it.
 #[derive(Clone, Copy)]
-pub(super) struct Place<'a, 'b> {
+pub(super) struct ClusterAtLaunch<'a, 'b> {
     pub cache: &'b NamespaceCache,
     pub live: WorkloadObjects<'b>,
     /// The newest release there.
@@ -42,8 +42,12 @@ pub(super) struct Place<'a, 'b> {
 
 impl<'a> Planner<'a> {
     /// Notes how far the version is in the target's cluster.
-    pub(super) fn note_presence(&mut self, place: Place<'a, '_>, target: &mut TargetRecord) {
-        let Place { cache, live, previous, objects } = place;
+    pub(super) fn note_presence(
+        &mut self,
+        place: ClusterAtLaunch<'a, '_>,
+        target: &mut TargetRecord,
+    ) {
+        let ClusterAtLaunch { cache, live, previous, objects } = place;
         let bringer = previous.and_then(|previous| self.bringer(place, previous, target));
         let has_template = cache.answers()
             && self.shows_version(live)
@@ -75,7 +79,7 @@ impl<'a> Planner<'a> {
     /// The release that brought the version, if nothing says that its Pods have changed since.
     fn bringer(
         &self,
-        Place { cache, live, .. }: Place<'a, '_>,
+        ClusterAtLaunch { cache, live, .. }: ClusterAtLaunch<'a, '_>,
         (release, last): (&'a ReleaseRecord, &'a TargetRecord),
         target: &TargetRecord,
     ) -> Option<(&'a ReleaseRecord, &'a TargetRecord)> {
@@ -116,7 +120,10 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether the objects also have what the file says besides the Pod template.
-    fn is_exact(&self, Place { cache, live, objects, .. }: Place<'_, '_>) -> bool {
+    fn is_exact(
+        &self,
+        ClusterAtLaunch { cache, live, objects, .. }: ClusterAtLaunch<'_, '_>,
+    ) -> bool {
         let has = |found: Option<&LiveMetadata>, desired: &Value| {
             found.is_some_and(|it| covers(&it.manifest()["spec"], &desired["spec"]))
         };
@@ -128,7 +135,12 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether waiting for `release` is as good as launching. A pause stays a pause.
-    fn is_coming(&self, place: Place<'_, '_>, release: &ReleaseRecord, it: &TargetRecord) -> bool {
+    fn is_coming(
+        &self,
+        place: ClusterAtLaunch<'_, '_>,
+        release: &ReleaseRecord,
+        it: &TargetRecord,
+    ) -> bool {
         let is_changed = it.observed.foreign.is_some()
             || (place.cache.answers() && foreign::evident(&release.id, it, place.live).is_some());
         let would_pass = self.input.request.pass_freeze

@@ -7,7 +7,7 @@ use resources::statefulset_rollout::{image_version, pod_version};
 use serde_json::Value;
 
 use super::Planner;
-use super::repeat::Place;
+use super::repeat::ClusterAtLaunch;
 use crate::decide::adopt::{as_found, workload_of};
 use crate::decide::foreign;
 use crate::decide::history::as_found_name;
@@ -74,7 +74,7 @@ impl<'a> Planner<'a> {
     /// Gives the target the version and document for a rollback. That is never its own version.
     pub(super) fn set_way_back(
         &mut self,
-        Place { cache, live, objects: new, .. }: Place<'_, '_>,
+        ClusterAtLaunch { cache, live, objects: new, .. }: ClusterAtLaunch<'_, '_>,
         origin: Origin<'_>,
         target: &mut TargetRecord,
     ) {

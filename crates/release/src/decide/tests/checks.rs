@@ -16,7 +16,9 @@ use crate::model::{
     CheckRow, CheckView, Moment, ReasonCode as Code, ReleasePolicy, StateReason, Through,
     VerbRequest,
 };
-use crate::record::{AttemptResult, ClusterReport, ForeignChange, Freeze, ReleaseRecord, Sighting};
+use crate::record::{
+    AttemptResult, ClusterReport, ForeignChange, FoundWorkload, Freeze, ReleaseRecord,
+};
 use crate::settings::ReleaseTimings;
 use crate::{Claim, ErrorCode, ReleaseSettings};
 
@@ -175,7 +177,7 @@ fn a_failure_stops_the_other_clusters_until_it_is_over() {
 #[test]
 fn a_rollback_by_itself_is_for_bad_pods_and_spares_what_people_did() {
     let edited =
-        ForeignChange { found: Sighting::default(), reason: reason(Code::ChangedSincePlan) };
+        ForeignChange { found: FoundWorkload::default(), reason: reason(Code::ChangedSincePlan) };
     for (code, foreign, expected) in [
         (Code::CheckFailed, None, [true, true]),
         (Code::PodsCrash, None, [true, true]),

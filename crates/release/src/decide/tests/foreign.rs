@@ -105,7 +105,7 @@ fn next_in_b(release: &ReleaseRecord) -> NextWrite<'_> {
 fn written() -> ReleaseRecord {
     let mut release = pending();
     let cache = Objects::of(&release).cache();
-    let found = foreign::sighting(cache.own.workload(NAME, KIND)).template.unwrap();
+    let found = foreign::found_workload(cache.own.workload(NAME, KIND)).template.unwrap();
     let receipt = WriteReceipt {
         generation: 1,
         pod_spec: found.pod_spec,

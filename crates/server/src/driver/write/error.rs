@@ -4,7 +4,7 @@ use cluster::chain;
 use release::decide::observe::WriteError;
 use release::live::LiveCondition;
 use release::model::ReasonCode;
-use release::record::{Sighting, WriteReceipt};
+use release::record::{FoundWorkload, WriteReceipt};
 use tokio::task::JoinError;
 use verbs::VerbError;
 
@@ -18,7 +18,7 @@ pub(crate) enum WriteFailure {
     #[error("the template is written, the rest not yet")]
     Halfway(WriteReceipt),
     #[error("the workload is not what the release has seen")]
-    Foreign(ReasonCode, Box<Sighting>),
+    Foreign(ReasonCode, Box<FoundWorkload>),
     #[error(
         "{0} has seen requests that the server has no record of, and they may have withdrawn this \
          version; the database may have been restored from a backup"

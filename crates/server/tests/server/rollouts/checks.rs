@@ -38,10 +38,10 @@ impl App<'_> {
 
 #[tokio::test]
 async fn a_failed_step_is_retried_and_skipped_only_as_it_was_seen() {
-    futures::future::join_all([false, true].map(async |by_percent| {
+    futures::future::join_all([false, true].map(async |is_statefulset_rollout| {
         let rig = Rig::start(&["a"]).await;
         let (cluster, rollouts) = (rig.cluster("a"), rig.releases.rollouts().await.unwrap());
-        let app = if by_percent { App::db(cluster) } else { App::web(cluster) };
+        let app = if is_statefulset_rollout { App::db(cluster) } else { App::web(cluster) };
         let since = |it: &RolloutDetail| it.check.as_ref().map(|it| it.since);
         let has_failed = |it: &RolloutDetail| it.steps[0].state == "failed its checks";
 
@@ -83,7 +83,7 @@ async fn a_failed_step_is_retried_and_skipped_only_as_it_was_seen() {
         assert_eq!(skip(&failed, "known").await, Err(RolloutChanged));
         assert_eq!(skip(&again, " ").await, Err(NoteRequired));
         assert_eq!(skip(&again, "known").await, Ok(()));
-        let end = if by_percent { "waits for approval" } else { "done" };
+        let end = if is_statefulset_rollout { "waits for approval" } else { "done" };
         app.until_it(&rollouts, "the end of the step", |it| it.steps[0].state == end).await;
         assert_eq!(
             app.rollout().await["metadata"]["annotations"][NOTE_ANNOTATION],
