@@ -3,8 +3,8 @@
 use crate::run::{self, Run};
 use crate::stage::{self, Stage};
 use crate::{
-    command, differential, floors, go, guard, ignored, interrupt, lint, node, real, suite,
-    workspace,
+    clock, command, differential, floors, go_stages, guard, ignored, interrupt, lint, manual, node,
+    real, suite, workspace,
 };
 use anyhow::{Context, bail};
 use std::process::ExitCode;
@@ -23,14 +23,15 @@ const FIRST_TIER: &[Stage] = &[
 const SECOND_TIER: &[Stage] = &[
     Stage::new("shellcheck", lint::shell_scripts),
     Stage::new("actionlint", lint::workflows),
+    Stage::new("manual", manual::stage),
     Stage::new("dependencies", lint::dependencies),
     Stage::new("build control plane", |run| run.control_plane().map(drop)).in_background(),
     Stage::new("clippy", lint::clippy),
     Stage::new("list tests", |run| run.ignored().map(drop)),
     Stage::new("slow", suite::slow).in_background(),
     // Waits for the control plane's build, which would slow down the tests that have real deadlines.
-    Stage::new("go", go::own_tests),
-    Stage::new("facts", go::facts).in_background(),
+    Stage::new("go", go_stages::own_tests),
+    Stage::new("facts", go_stages::facts).in_background(),
     Stage::new("programs", suite::programs),
     Stage::new("faults", suite::faults),
     Stage::new("packaging", suite::packaging),
@@ -114,7 +115,7 @@ pub(crate) fn run(flags: &[&str]) -> anyhow::Result<ExitCode> {
     run.force_differential = choice.forces("differential");
     run.digest = differential::digest(workspace::root()).context("sources of the test clusters")?;
 
-    let started = command::now();
+    let started = clock::now();
     let (chosen, others): (Vec<_>, Vec<_>) = stages().partition(|it| choice.runs(it.name));
     let result = stage::run_all(&chosen, &run, guard::stop_all);
     let (mut tally, not_run) = (*run.tally(), run.not_run());

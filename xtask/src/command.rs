@@ -1,9 +1,10 @@
 //! Runs commands under a guard and prints their progress.
 
+use crate::clock::now;
 use crate::guard::Guarded;
 use crate::tally::Tally;
+use crate::workspace::cargo;
 use anyhow::{Context, ensure};
-use std::ffi::{OsStr, OsString};
 use std::io::{BufRead, BufReader};
 use std::process::{Command, ExitCode};
 use std::time::{Duration, Instant};
@@ -36,16 +37,6 @@ impl Outcome {
     }
 }
 
-#[expect(clippy::disallowed_methods, reason = "xtask measures real time")]
-pub(crate) fn now() -> Instant {
-    Instant::now()
-}
-
-#[expect(clippy::disallowed_methods, reason = "xtask polls other processes, and may block")]
-pub(crate) fn sleep(time: Duration) {
-    std::thread::sleep(time);
-}
-
 /// Elapsed time for a progress line: `0.4 s`, `75.1 s`.
 pub(crate) fn elapsed(since: Instant) -> String {
     format!("{:.1} s", since.elapsed().as_secs_f64())
@@ -62,37 +53,6 @@ pub(crate) fn print(line: &str) {
 /// Prints a line with the elapsed time.
 pub(crate) fn progress(since: Instant, line: &str) {
     print(&format!("{line} ({})", elapsed(since)));
-}
-
-/// Runs `command` through a program such as `nice`, with the same directory and environment.
-pub(crate) fn wrap(program: impl AsRef<OsStr>, arguments: &[&str], command: &Command) -> Command {
-    let mut wrapper = Command::new(program);
-    wrapper.args(arguments).arg(command.get_program()).args(command.get_args());
-    if let Some(directory) = command.get_current_dir() {
-        wrapper.current_dir(directory);
-    }
-    for (name, value) in command.get_envs() {
-        match value {
-            Some(value) => wrapper.env(name, value),
-            None => wrapper.env_remove(name),
-        };
-    }
-    wrapper
-}
-
-/// The cargo that runs this task, from the root of the workspace.
-pub(crate) fn cargo() -> Command {
-    let cargo = std::env::var_os("CARGO").unwrap_or_else(|| OsString::from("cargo"));
-    let mut command = Command::new(cargo);
-    command.current_dir(crate::workspace::root()).env("CARGO_TERM_COLOR", "never");
-    // `cargo run` set these for xtask. ring's build script watches them, so passing them on would rebuild it.
-    for (name, _) in std::env::vars_os() {
-        let text = name.to_string_lossy();
-        if text.starts_with("CARGO_PKG_") || text.starts_with("CARGO_MANIFEST_") {
-            command.env_remove(name);
-        }
-    }
-    command
 }
 
 /// A cargo command that compiles. All use the profile of xtask itself, so that nothing is built twice.

@@ -1,8 +1,7 @@
 //! The real control plane of `tests/controlplane`: built incrementally, and kept up for a developer.
 
 use crate::command::{self, Output};
-use crate::run;
-use crate::{go, workspace};
+use crate::{go, skip, workspace};
 use anyhow::{Context, bail};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -16,12 +15,12 @@ pub(crate) fn folder() -> PathBuf {
 pub(crate) const WITHOUT_GO: &str = "no Go toolchain: add `go` to PATH (https://go.dev/dl; the version is in \
      tests/controlplane/go.mod), or a ready-made `controlplane` to $KUBEBUILDER_ASSETS";
 
-/// Builds the binary if it is out of date. Fails with [`run::missing`] if Go or its modules are not available.
+/// Builds the binary if it is out of date. Fails with [`skip::missing`] if Go or its modules are not available.
 pub(crate) fn build() -> anyhow::Result<PathBuf> {
     if !go::is_installed()? {
         let assets = std::env::var_os("KUBEBUILDER_ASSETS").map(PathBuf::from);
         let prebuilt = assets.map(|folder| folder.join("controlplane")).filter(|it| it.is_file());
-        return prebuilt.ok_or_else(|| run::missing(WITHOUT_GO.to_owned()));
+        return prebuilt.ok_or_else(|| skip::missing(WITHOUT_GO.to_owned()));
     }
     go::fetch()?;
     let script = Command::new(workspace::root().join("tests/controlplane/build.sh"));

@@ -5,7 +5,8 @@
 
 use crate::command::{self, Output};
 use crate::ignored::Group;
-use crate::run::{Run, Skipped};
+use crate::run::Run;
+use crate::skip::Skipped;
 use crate::suite::on_control_plane;
 use crate::workspace;
 use anyhow::{Context, bail};

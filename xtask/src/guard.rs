@@ -3,9 +3,10 @@
 //! The guard is a second xtask process whose standard input is a pipe from the first, and it acts on EOF. On Linux
 //! it is also a subreaper, so it finds descendants that have started their own session.
 
-use crate::command;
+use crate::clock;
 use anyhow::Context;
 use std::collections::BTreeMap;
+use std::ffi::OsStr;
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::{Child, ChildStdin, Command, ExitCode, ExitStatus, Stdio};
@@ -39,7 +40,7 @@ impl Guarded {
         errors: impl Into<Stdio>,
     ) -> anyhow::Result<Self> {
         let named = || format!("{command:?}");
-        let mut guard = command::wrap(this_program()?, &[TASK], command);
+        let mut guard = wrap(this_program()?, &[TASK], command);
         guard.stdin(Stdio::piped()).stdout(out).stderr(errors);
         own_process_group(&mut guard);
         // Checked under the lock, so that no command starts after `stop_all`.
@@ -121,12 +122,12 @@ pub(crate) fn run(words: &[OsString]) -> anyhow::Result<ExitCode> {
         match asked {
             None if alone.load(Ordering::Relaxed) => {
                 process_tree::terminate(child.id());
-                asked = Some(command::now());
+                asked = Some(clock::now());
             }
             Some(since) if since.elapsed() > GRACE => process_tree::kill(child.id()),
             _ => {}
         }
-        command::sleep(POLL);
+        clock::sleep(POLL);
     };
     process_tree::sweep(child.id());
     Ok(ExitCode::from(code))
@@ -136,7 +137,7 @@ pub(crate) fn run(words: &[OsString]) -> anyhow::Result<ExitCode> {
 #[cfg(target_os = "linux")]
 mod process_tree {
     use super::{GRACE, POLL};
-    use crate::command;
+    use crate::clock;
     use anyhow::Context;
     use rustix::process::{
         Pid, Signal, WaitOptions, kill_process, kill_process_group, set_child_subreaper, wait,
@@ -181,7 +182,7 @@ mod process_tree {
 
     /// Stops the remaining descendants, with SIGTERM first so that they can stop their own.
     pub(super) fn sweep(_group: u32) {
-        let begun = command::now();
+        let begun = clock::now();
         let mut asked = Vec::new();
         loop {
             while let Ok(Some(_)) = wait(WaitOptions::NOHANG) {}
@@ -199,7 +200,7 @@ mod process_tree {
                     asked.push(process);
                 }
             }
-            command::sleep(POLL);
+            clock::sleep(POLL);
         }
     }
 
@@ -247,4 +248,20 @@ mod process_tree {
         let group = format!("-{group}");
         let _ = std::process::Command::new("kill").args([name, "--", &group]).output();
     }
+}
+
+/// Runs `command` through a program such as `nice`, with the same directory and environment.
+pub(crate) fn wrap(program: impl AsRef<OsStr>, arguments: &[&str], command: &Command) -> Command {
+    let mut wrapper = Command::new(program);
+    wrapper.args(arguments).arg(command.get_program()).args(command.get_args());
+    if let Some(directory) = command.get_current_dir() {
+        wrapper.current_dir(directory);
+    }
+    for (name, value) in command.get_envs() {
+        match value {
+            Some(value) => wrapper.env(name, value),
+            None => wrapper.env_remove(name),
+        };
+    }
+    wrapper
 }

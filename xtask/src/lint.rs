@@ -7,7 +7,7 @@ use std::process::Command;
 
 /// The stage 'format'.
 pub(crate) fn format(_: &Run) -> anyhow::Result<()> {
-    check(command::cargo().args(["fmt", "--all", "--", "--check", "--color", "never"]))
+    check(workspace::cargo().args(["fmt", "--all", "--", "--check", "--color", "never"]))
 }
 
 /// The stage 'clippy'.
@@ -33,7 +33,7 @@ pub(crate) fn workflows(_: &Run) -> anyhow::Result<()> {
 /// The stage 'dependencies'. Advisories need the internet, so a workflow of their own checks them.
 pub(crate) fn dependencies(_: &Run) -> anyhow::Result<()> {
     run::require("cargo-deny")?;
-    check(command::cargo().args(["deny", "--locked", "check", "licenses", "bans", "sources"]))
+    check(workspace::cargo().args(["deny", "--locked", "check", "licenses", "bans", "sources"]))
 }
 
 fn check(command: &mut Command) -> anyhow::Result<()> {

@@ -3,22 +3,24 @@
 mod bench;
 mod binaries;
 mod check;
+mod clock;
 mod command;
 mod controlplane;
 mod differential;
 mod floors;
 mod go;
+mod go_stages;
 mod guard;
 mod ignored;
 mod interrupt;
 mod lint;
-#[cfg(test)]
 mod manual;
 mod node;
 mod package;
 mod processes;
 mod real;
 mod run;
+mod skip;
 mod stage;
 mod suite;
 mod tally;

@@ -3,7 +3,7 @@
 use crate::command::{self, Output};
 use crate::ignored::Group;
 use crate::run::{self, Run};
-use crate::{guard, workspace};
+use crate::{guard, skip, workspace};
 use anyhow::{Context, ensure};
 use std::path::Path;
 use std::process::Command;
@@ -35,7 +35,7 @@ pub(crate) fn stage(run: &Run) -> anyhow::Result<()> {
                 // The test runs in another directory.
                 test.env("SLUICE_NODE_KUBECONFIG", std::path::absolute(path)?);
             } else {
-                test = command::wrap(&node, &[], test.env("SLUICE_NODE_LOGS", directory));
+                test = guard::wrap(&node, &[], test.env("SLUICE_NODE_LOGS", directory));
             }
             run.test_ignored(tests, &mut test, Output::Shown).map(drop)
         })
@@ -48,7 +48,7 @@ fn require(node: &Path) -> anyhow::Result<()> {
     let check = check.with_context(|| node.display().to_string())?;
     let reason = String::from_utf8_lossy(&check.stderr).trim().to_owned();
     if !check.status.success() {
-        return Err(run::missing(reason));
+        return Err(skip::missing(reason));
     }
     Ok(())
 }

@@ -3,34 +3,14 @@
 use crate::binaries::{Binaries, TestBinary};
 use crate::command::{self, Output};
 use crate::ignored::{Group, Ignored};
+use crate::skip::{Skipped, missing};
 use crate::tally::Tally;
 use crate::{controlplane, go};
 use anyhow::{Context, anyhow, bail, ensure};
 use std::collections::BTreeSet;
-use std::fmt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
-
-/// The error of a stage that cannot or need not run, with the reason. It does not fail the run.
-#[derive(Debug, Clone)]
-pub(crate) struct Skipped(pub(crate) String);
-
-impl fmt::Display for Skipped {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for Skipped {}
-
-/// The error of a stage that lacks something on this machine: it is skipped, except in CI.
-pub(crate) fn missing(reason: String) -> anyhow::Error {
-    match std::env::var_os("CI") {
-        Some(_) => anyhow!(reason),
-        None => Skipped(reason).into(),
-    }
-}
 
 /// Skips the stage unless a program is installed or, for `$NAME`, a variable is set. In CI that is an error.
 pub(crate) fn require(program: &str) -> anyhow::Result<()> {

@@ -1,7 +1,8 @@
 //! Runs stages, some of them concurrently, until all have finished or one has failed.
 
-use crate::command;
-use crate::run::{Run, Skipped};
+use crate::run::Run;
+use crate::skip::Skipped;
+use crate::{clock, command};
 use std::sync::OnceLock;
 use std::thread;
 
@@ -30,10 +31,10 @@ pub(crate) fn run_all(
     run: &Run,
     stop: impl Fn() + Sync,
 ) -> anyhow::Result<Vec<String>> {
-    let started = command::now();
+    let started = clock::now();
     let failure = OnceLock::new();
     let run_one = |stage: &Stage| {
-        let own_start = command::now();
+        let own_start = clock::now();
         println!("[{:>8}] {} started", command::elapsed(started), stage.name);
         let result = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| (stage.work)(run)));
         let result = result.unwrap_or_else(|_| Err(anyhow::anyhow!("it panicked")));

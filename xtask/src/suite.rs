@@ -3,8 +3,10 @@
 use crate::binaries::TestBinary;
 use crate::command::{self, Output};
 use crate::ignored::{Group, REAL_CLUSTER};
-use crate::run::{self, Run, Skipped};
+use crate::run::{self, Run};
+use crate::skip::{self, Skipped};
 use crate::tally::Tally;
+use crate::{clock, guard};
 use anyhow::{Context, bail, ensure};
 use std::path::Path;
 use std::process::Command;
@@ -73,7 +75,7 @@ fn in_virtual_time(test: &TestBinary) -> bool {
 
 /// At the lowest priority, a test gets the CPU time that the other stages leave.
 fn nice(test: &TestBinary) -> Command {
-    let mut nice = command::wrap("nice", &["-n", "19"], &test.command());
+    let mut nice = guard::wrap("nice", &["-n", "19"], &test.command());
     nice.env_remove(REAL_CLUSTER);
     nice
 }
@@ -83,7 +85,7 @@ fn report(
     binary: &TestBinary,
     tests: impl FnOnce() -> anyhow::Result<String>,
 ) -> anyhow::Result<()> {
-    let (started, source) = (command::now(), binary.source.display());
+    let (started, source) = (clock::now(), binary.source.display());
     let passed = Tally::of_rust(&tests().with_context(|| source.to_string())?).passed;
     if passed > 0 {
         command::progress(started, &format!("{passed} passed in {source}"));
@@ -131,9 +133,9 @@ pub(crate) fn traffic(run: &Run) -> anyhow::Result<()> {
         unshare.is_ok_and(|output| output.status.success())
     };
     let flags = [&["--net"][..], &["--net", "--map-root-user"]].into_iter().find(allowed);
-    let flags = flags.ok_or_else(|| run::missing("`unshare --net` fails here".to_owned()))?;
+    let flags = flags.ok_or_else(|| skip::missing("`unshare --net` fails here".to_owned()))?;
     run.select(Group::Traffic)?.iter().try_for_each(|tests| {
-        let test = command::wrap("unshare", flags, &tests.binary.command());
+        let test = guard::wrap("unshare", flags, &tests.binary.command());
         on_control_plane(run, "traffic", test, |command, _| {
             run.test_ignored(tests, command.arg("--nocapture"), Output::Shown).map(drop)
         })

@@ -1,10 +1,10 @@
 //! The workspace as cargo sees it: its crates, what each uses, its source files.
 
-use crate::command;
 use anyhow::{Context, bail};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 /// One crate of the workspace.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -87,7 +87,7 @@ pub(crate) fn reaches(name: &str) -> anyhow::Result<BTreeSet<String>> {
 
 /// Cargo's standard output; all that it said when it fails.
 fn quiet(arguments: &[&str]) -> anyhow::Result<String> {
-    let output = command::cargo()
+    let output = cargo()
         .args(arguments)
         .output()
         .with_context(|| format!("cargo {}", arguments.join(" ")))?;
@@ -129,6 +129,21 @@ pub(crate) fn files(folder: &str, extensions: &[&str]) -> anyhow::Result<Vec<Str
 /// The text of a file of the workspace.
 pub(crate) fn read(path: &str) -> anyhow::Result<String> {
     std::fs::read_to_string(root().join(path)).with_context(|| path.to_owned())
+}
+
+/// The cargo that runs this task, from the root of the workspace.
+pub(crate) fn cargo() -> Command {
+    let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
+    let mut command = Command::new(cargo);
+    command.current_dir(root()).env("CARGO_TERM_COLOR", "never");
+    // `cargo run` set these for xtask. ring's build script watches them, so passing them on would rebuild it.
+    for (name, _) in std::env::vars_os() {
+        let text = name.to_string_lossy();
+        if text.starts_with("CARGO_PKG_") || text.starts_with("CARGO_MANIFEST_") {
+            command.env_remove(name);
+        }
+    }
+    command
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use super::manifests;
 use super::rehearsed::Rehearsed;
 use super::timeline::Timeline;
 use super::watch::Watches;
-use crate::command;
+use crate::clock;
 use crate::processes::{Plane, lines, output};
 use anyhow::{Context, ensure};
 use serde_json::Value;
@@ -101,7 +101,7 @@ impl Namespace<'_> {
                 self.case,
                 self.describe()?,
             );
-            command::sleep(POLL);
+            clock::sleep(POLL);
         }
     }
 
@@ -123,7 +123,7 @@ impl Namespace<'_> {
         let began = self.clock.now();
         loop {
             // First, because kubectl would take CPU time from the operator's last steps.
-            command::sleep(2 * POLL);
+            clock::sleep(2 * POLL);
             let list: Value = self.kubectl(&["get", kind, "--output=json"], "")?.parse()?;
             if list["items"].as_array().context("a list without items")?.iter().all(rests) {
                 return Ok(());

@@ -8,8 +8,8 @@ use super::rows::Session;
 use super::run::Run;
 use super::usage::Usage;
 use super::watch::Watches;
-use crate::command;
 use crate::processes::{Operator, Paths, Plane, Scope, tail};
+use crate::{clock, command};
 use anyhow::Context;
 use std::fs::File;
 use std::io::{Read, Seek};
@@ -90,13 +90,13 @@ impl<'a> Stand<'a> {
         let usage = || operator.filter(|_| namespaces.len() == 1).map(Usage::of).transpose();
         let mut runs = vec![Vec::new(); namespaces.len()];
         for revision in 1..=session.runs {
-            let began = command::now();
+            let began = clock::now();
             let rehearse = |it: &Namespace| it.rehearse(&self.paths.sluice, revision);
             let rehearsed = namespaces.iter().map(rehearse).collect::<anyhow::Result<Vec<_>>>()?;
-            command::sleep(REST);
+            clock::sleep(REST);
             let (since, before) = (self.clock.now(), usage()?);
             side_by_side(&namespaces, |place, namespace| {
-                command::sleep(head_start(place, namespace.case));
+                clock::sleep(head_start(place, namespace.case));
                 namespace.release(revision)
             })?;
             let used = usage()?.zip(before).map(|(after, before)| after.since(before));

@@ -5,7 +5,7 @@ mod image;
 mod resolver;
 mod sbom;
 
-use crate::{command, workspace};
+use crate::workspace;
 use anyhow::{Context, bail, ensure};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -89,7 +89,7 @@ pub(crate) fn build(target: &str) -> anyhow::Result<PathBuf> {
 }
 
 fn static_build(target: &str) -> Command {
-    let mut cargo = command::cargo();
+    let mut cargo = workspace::cargo();
     cargo.args(["build", "--release", "--target", target]);
     cargo.env("RUSTFLAGS", "-C target-feature=+crt-static");
     cargo

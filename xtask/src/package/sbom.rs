@@ -1,12 +1,12 @@
 //! A CycloneDX list of the crates in the binary. `Cargo.lock` would add those of the tests.
 
 use super::{VERSION, output};
-use crate::command;
+use crate::workspace;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
 pub(super) fn of(target: &str) -> anyhow::Result<Value> {
-    let mut cargo = command::cargo();
+    let mut cargo = workspace::cargo();
     cargo.args(["tree", "--locked", "--package", "sluice", "--target", target]);
     cargo.args(["--edges", "normal,no-proc-macro", "--prefix", "none", "--format", "{p}|{l}"]);
     let tree = output(&mut cargo)?;

@@ -2,7 +2,7 @@
 
 mod services;
 
-use crate::{command, controlplane};
+use crate::{clock, command, controlplane};
 use anyhow::{Context, bail};
 use serde_json::{Value, json};
 use std::fs::File;
@@ -153,9 +153,9 @@ impl Plane {
 impl Drop for Plane {
     fn drop(&mut self) {
         drop(self.process.stdin.take());
-        let begun = command::now();
+        let begun = clock::now();
         while matches!(self.process.try_wait(), Ok(None)) && begun.elapsed() < START {
-            command::sleep(POLL);
+            clock::sleep(POLL);
         }
         // Harmless once it has ended; no child of it outlives it.
         let _ = self.process.kill();
@@ -282,7 +282,7 @@ fn wait(
     log: &Path,
     is_up: impl Fn() -> bool,
 ) -> anyhow::Result<()> {
-    let begun = command::now();
+    let begun = clock::now();
     while !is_up() {
         let ended = process.try_wait().with_context(|| what.to_owned())?;
         if let Some(status) = ended {
@@ -291,7 +291,7 @@ fn wait(
         if begun.elapsed() > START {
             bail!("{what} is not ready after {}:\n{}", command::elapsed(begun), tail(log));
         }
-        command::sleep(POLL);
+        clock::sleep(POLL);
     }
     command::progress(begun, &format!("{what} is ready"));
     Ok(())

@@ -8,10 +8,11 @@ mod min_ready;
 mod permissions;
 
 use crate::command::{self, Output};
-use crate::guard;
 use crate::ignored::Group;
 use crate::processes::{Operator, Paths, Plane, Scope, tail};
-use crate::run::{Run, Skipped};
+use crate::run::Run;
+use crate::skip::Skipped;
+use crate::{clock, guard};
 use anyhow::{Context, bail};
 use std::ffi::OsString;
 use std::fs::File;
@@ -101,7 +102,7 @@ fn suite(scenarios: &Path, plane: &Plane, settings: &[(&str, &str)]) -> anyhow::
         .stdout(Stdio::piped())
         .spawn()
         .with_context(|| scenarios.display().to_string())?;
-    let begun = command::now();
+    let begun = clock::now();
     let mut spoke = begun;
     let (mut passed, mut said) = (0, Vec::new());
     let stdout = child.stdout.take().expect("it was piped a moment ago");
@@ -114,11 +115,11 @@ fn suite(scenarios: &Path, plane: &Plane, settings: &[(&str, &str)]) -> anyhow::
         } else if !line.is_empty() {
             command::progress(begun, &line);
             said.push(line);
-            spoke = command::now();
+            spoke = clock::now();
         }
         if spoke.elapsed() > command::PROGRESS_INTERVAL {
             command::progress(begun, &format!("{passed} scenarios passed so far"));
-            spoke = command::now();
+            spoke = clock::now();
         }
     }
     let status = child.wait().context("the scenarios")?;
