@@ -63,6 +63,9 @@ pub struct Record {
     pub template: String,
     /// The fingerprint of the template that the rollback restored.
     pub restored: String,
+    /// Its version, for lists. Empty in the record of an older operator.
+    #[serde(default, rename = "restoredVersion", skip_serializing_if = "String::is_empty")]
+    pub restored_version: String,
 }
 
 impl Record {

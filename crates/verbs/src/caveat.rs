@@ -144,14 +144,10 @@ pub async fn unheld_change(
     accepted: bool,
 ) -> Option<String> {
     // Only such a change is worth a list of Nodes.
-    scheduling::unheld_change(old, new, None)?;
+    scheduling::unheld_change(old, new, None, accepted)?;
     let nodes: Option<Vec<CachedNode>> =
         nodes(session).await.map(|all| all.iter().flat_map(CachedNode::deserialize).collect());
-    let warning = scheduling::unheld_change(old, new, nodes.as_ref().map(Vec::from_iter))?;
-    Some(match warning.split_once(", and the release fails").filter(|_| accepted) {
-        Some((effect, _)) => format!("{effect}, which {ACCEPT_LOST_NODES} accepts"),
-        None => warning,
-    })
+    scheduling::unheld_change(old, new, nodes.as_ref().map(Vec::from_iter), accepted)
 }
 
 async fn nodes(session: &Session) -> Option<Vec<Value>> {

@@ -9,7 +9,6 @@ use thiserror::Error;
 use view::kind;
 
 use crate::commands::Commands;
-use crate::find::FoundRollout;
 
 /// A failed verb. The variants are what callers tell apart: to retry, or to choose an exit code.
 #[derive(Debug, Error)]

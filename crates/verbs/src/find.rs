@@ -131,9 +131,9 @@ async fn absent(session: &Session, missing: Missing) -> Result<FoundRollout, Ver
 
 /// Looks a bare name up in both resources.
 async fn either(session: &Session, name: &str) -> Result<FoundRollout, VerbError> {
-    let (percent, steps) =
+    let (statefulset_rollout, rollout) =
         join!(get(session, Front::StatefulsetRollout, name), get(session, Front::Rollout, name));
-    match (percent, steps) {
+    match (statefulset_rollout, rollout) {
         (Ok(_), Ok(_)) => {
             Err(BadName::Ambiguous { namespace: session.namespace.clone(), name: name.to_owned() }
                 .into())

@@ -1,10 +1,7 @@
 //! The rollouts that share a `sluice.dev/group`.
 
 use cluster::Front;
-use engine::front::rollout::ConditionKind;
-use engine::reason::Reason;
 use resources::group::GroupStatus;
-use resources::progress::RolloutProgress;
 use resources::update_rules::GROUP;
 use serde::Deserialize;
 use serde_json::Value;

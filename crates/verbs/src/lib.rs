@@ -1,25 +1,26 @@
-//! What users do with rollouts, as a library: find one, read its state, approve, pause, roll back.
+//! What users do with rollouts, as a library: find one, read it, approve, pause, roll back.
 //!
 //! Every function takes a [`Session`] and returns a value or a [`VerbError`]. Nothing here prints, parses
-//! flags or chooses an exit code, and nothing talks to the operator: only to the Kubernetes API.
+//! flags or chooses an exit code, and nothing talks to the operator: only to the Kubernetes API. The crate
+//! `view` judges what is read.
 //!
 //! | to | use |
 //! | --- | --- |
 //! | resolve `web` or `deployment/web` | [`name`], [`find`] |
-//! | read rollouts | [`list`], [`view`], [`history`], [`group`] |
-//! | find the cause and the way out | [`diagnosis`], [`caveat`], [`commands`] |
+//! | read rollouts | [`list`], [`detail`], [`history`], [`group`] |
+//! | find the cause and the commands under `Next` | [`diagnosis`], [`caveat`], [`operator`] |
 //! | read the step that its checks judge | [`watched`] |
-//! | wait for one | [`observe`], with a goal of [`wait`] |
+//! | wait for one | [`observe`] |
 //! | change one | [`change`] |
 //! | show one with buttons | [`shown`], [`change::offer`], [`permission`] |
 //!
-//! In type names, `Percent` stands for StatefulsetRollout, `Steps` for Rollout, and `Batch` for a
-//! BatchRelease that no Rollout owns.
+//! A button writes only if the token of what the person saw still fits the objects that guard the write.
+//! Each offer knows the permissions of its writes, so that a server can ask for them beforehand.
 
-pub mod activity;
 pub mod caveat;
 pub mod change;
 pub mod commands;
+pub mod detail;
 pub mod diagnosis;
 pub mod error;
 pub mod facts;
@@ -29,16 +30,13 @@ pub mod history;
 pub mod list;
 pub mod name;
 pub mod observe;
+pub mod operator;
 pub mod patch;
 pub mod permission;
-mod rejected;
+pub mod read;
 pub mod resource;
 pub mod session;
 pub mod shown;
-pub mod state;
-pub mod view;
-pub mod wait;
-pub mod warning;
 pub mod watched;
 
 pub use error::{RefusalReason, VerbError};

@@ -4,14 +4,9 @@ use std::collections::BTreeMap;
 
 use cluster::{Front, Kind};
 use futures::join;
-use jiff::Timestamp;
-use resources::rollout::names::{ABORTED, CONTROL_INFO, IN_PROGRESSING};
 use resources::rollout::{BatchRelease, Rollout, WorkloadRef};
-use resources::statefulset_rollout::{StatefulsetRollout, pod_version};
-use serde::Serialize;
-use serde_json::{Map, Value, json};
-use view::warning::Warning;
-use view::{Activity, Summary, kind};
+use serde_json::Value;
+use view::{ListedRollout, Summary, kind};
 
 use crate::find::{all, owning_rollout};
 use crate::operator::OperatorLeases;
@@ -19,45 +14,8 @@ use crate::read::{self, decoded};
 use crate::session::escaped;
 use crate::{Session, VerbError, resource};
 
-/// A rollout with what it is doing.
-#[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct ListedRollout {
-    #[serde(flatten)]
-    pub summary: RolloutSummary,
-    pub activity: Activity,
-    /// Since when it has been stuck, or waiting for an approval.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub since: Option<Timestamp>,
-}
-
-impl ListedRollout {
-    /// `silence` is the warning about its operator.
-    pub fn of_percent(rollout: &StatefulsetRollout, silence: Option<Warning>) -> Self {
-        let mut summary = PercentSummary::of(rollout);
-        summary.warnings.extend(silence);
-        let (activity, since) = Activity::of_percent(&summary, rollout);
-        Self { summary: RolloutSummary::StatefulsetRollout(summary), activity, since }
-    }
-
-    /// The same for a Rollout, given its workload and BatchRelease.
-    pub fn of_steps(
-        rollout: &Rollout,
-        workload: Option<&Value>,
-        release: Option<&Value>,
-        silence: Option<Warning>,
-    ) -> Self {
-        let mut summary = StepsSummary::of(rollout, workload, release);
-        summary.warnings.extend(silence);
-        let (activity, since) = Activity::of_steps(&summary, rollout);
-        Self { summary: RolloutSummary::Rollout(summary), activity, since }
-    }
-}
-
 /// The rollouts of a namespace, or of all, by namespace and name. BatchReleases of Rollouts are left out.
-pub async fn list(
-    session: &Session,
-    namespace: Option<&str>,
-) -> Result<Vec<RolloutSummary>, VerbError> {
+pub async fn list(session: &Session, namespace: Option<&str>) -> Result<Vec<Summary>, VerbError> {
     let listed = list_matching(session, namespace, "").await?;
     Ok(listed.into_iter().map(|it| it.summary).collect())
 }
@@ -68,17 +26,19 @@ pub async fn list_matching(
     namespace: Option<&str>,
     selector: &str,
 ) -> Result<Vec<ListedRollout>, VerbError> {
-    let (percent, steps, releases) = join!(
+    let (statefulset_rollouts, rollouts, releases) = join!(
         matching(session, Front::StatefulsetRollout, namespace, selector),
         matching(session, Front::Rollout, namespace, selector),
         // A BatchRelease does not have the labels of its Rollout.
         all(session, Front::BatchRelease, namespace),
     );
     // One of the two resources is enough.
-    let (percent, steps) = match (percent, steps) {
-        (Err(VerbError::NotServed(_)), Ok(steps)) => (Vec::new(), steps),
-        (percent, Err(VerbError::NotServed(_) | VerbError::NotFound(_))) => (percent?, Vec::new()),
-        (percent, steps) => (percent?, steps?),
+    let (statefulset_rollouts, rollouts) = match (statefulset_rollouts, rollouts) {
+        (Err(VerbError::NotServed(_)), Ok(rollouts)) => (Vec::new(), rollouts),
+        (statefulset_rollouts, Err(VerbError::NotServed(_) | VerbError::NotFound(_))) => {
+            (statefulset_rollouts?, Vec::new())
+        }
+        (statefulset_rollouts, rollouts) => (statefulset_rollouts?, rollouts?),
     };
     let (owned, mut releases): (Vec<_>, Vec<_>) =
         releases?.into_iter().partition(|release| owning_rollout(release).is_some());
@@ -86,37 +46,29 @@ pub async fn list_matching(
         releases = matching(session, Front::BatchRelease, namespace, selector).await?;
         releases.retain(|release| owning_rollout(release).is_none());
     }
-    let managers: Vec<&Value> = steps.iter().chain(&releases).collect();
+    let managers: Vec<&Value> = rollouts.iter().chain(&releases).collect();
     let workloads = workloads(session, &managers, namespace).await?;
     let leases = OperatorLeases::read(session).await;
     let mut rows = BTreeMap::new();
-    let silence = |raw| leases.silence(&key_of(raw).namespace);
-    let mut add = |front, raw: &Value, row| {
-        rows.insert((key_of(raw), resource::word(front)), row);
+    let mut add = |raw: &Value, mut summary: Summary| {
+        summary.warnings.extend(leases.silence(&summary.namespace));
+        rows.insert((key_of(raw), resource::word(summary.front)), ListedRollout::from(summary));
     };
-    for raw in &percent {
+    for raw in &statefulset_rollouts {
         let rollout = decoded(raw, "statefulsetrollout")?;
-        add(Front::StatefulsetRollout, raw, ListedRollout::of_percent(&rollout, silence(raw)));
+        add(raw, Summary::of_statefulset_rollout(&rollout));
     }
     let owned: BTreeMap<_, _> = owned.iter().map(|raw| (key_of(raw), raw)).collect();
-    for raw in &steps {
+    for raw in &rollouts {
         let rollout: Rollout = decoded(raw, "rollout")?;
         let workload = workloads.get(&key(raw, &rollout.spec.workload_ref));
         let release = owned.get(&key_of(raw)).copied();
-        add(
-            Front::Rollout,
-            raw,
-            ListedRollout::of_steps(&rollout, workload, release, silence(raw)),
-        );
+        add(raw, Summary::of_rollout(&rollout, workload, release));
     }
     for raw in &releases {
         let release: BatchRelease = decoded(raw, "batchrelease")?;
         let reference = release.spec.workload_ref.clone().unwrap_or_default();
-        let mut summary = BatchSummary::of(&release, workloads.get(&key(raw, &reference)));
-        summary.warnings.extend(silence(raw));
-        let (activity, since) = Activity::of_batch(&summary, &release);
-        let summary = RolloutSummary::BatchRelease(summary);
-        add(Front::BatchRelease, raw, ListedRollout { summary, activity, since });
+        add(raw, Summary::of_batch_release(&release, workloads.get(&key(raw, &reference))));
     }
     Ok(rows.into_values().collect())
 }

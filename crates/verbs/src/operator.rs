@@ -1,21 +1,14 @@
 //! Whether the operator is silent, by its Lease.
 
-use crate::commands::Commands;
-use crate::find::FoundRollout;
-use crate::{Session, VerbError};
 use cluster::elector;
 use cluster::lease::{Durations, LeaseRecord};
-use engine::front::{batch_release, rollout, statefulset_rollout};
-use engine::reason::Reason;
+use engine::front::rollout;
 use jiff::Timestamp;
-use resources::progress::{
-    BatchReleaseProgress, Condition, RolloutProgress, StatefulsetRolloutProgress, Stranded,
-};
-use serde::Serialize;
 use serde_json::Value;
-use view::age::age;
-use view::blocked::name_of;
 use view::warning::Warning;
+
+use crate::commands::Commands;
+use crate::{Session, VerbError};
 
 /// Where `sluice install` puts the operator.
 const DEFAULT_NAMESPACE: &str = "sluice-system";

@@ -6,15 +6,17 @@ use resources::progress::RolloutProgress;
 use serde_json::{Value, json};
 use view::blocked::name_of;
 use view::warning::Warning;
-use view::{ListedRollout, RolloutAction};
+use view::{RolloutAction, Summary};
 
 use crate::detail::AnyView;
+use crate::detail::rollout::RolloutView;
+use crate::detail::statefulset_rollout::StatefulsetRolloutView;
 use crate::facts::any::AnyFacts;
 use crate::find::{FoundRollout, find, workload};
 use crate::name::{self, RolloutName};
 use crate::operator::operator_silence;
 use crate::read::decoded;
-use crate::{Session, VerbError, diagnosis, resource};
+use crate::{Session, VerbError, resource};
 
 /// A Rollout or StatefulsetRollout, with as much around it as the session may read.
 pub struct ShownRollout {
@@ -74,24 +76,25 @@ impl ShownRollout {
     }
 
     /// What `sluice list` says about it.
-    pub fn listed(&self) -> ListedRollout {
-        let silence = self.silence.clone();
-        match &self.facts {
-            AnyFacts::StatefulsetRollout(it) => ListedRollout::of_percent(&it.rollout, silence),
+    pub fn summary(&self) -> Summary {
+        let mut summary = match &self.facts {
+            AnyFacts::StatefulsetRollout(it) => Summary::of_statefulset_rollout(&it.rollout),
             AnyFacts::Rollout(it) => {
-                ListedRollout::of_steps(&it.rollout, self.workload(), it.release.as_ref(), silence)
+                Summary::of_rollout(&it.rollout, self.workload(), it.release.as_ref())
             }
-        }
+        };
+        summary.warnings.extend(self.silence.clone());
+        summary
     }
 
     /// What `sluice get` says about it. This may read Events.
     pub async fn view(&mut self, session: &Session) -> AnyView {
         match &mut self.facts {
             AnyFacts::StatefulsetRollout(it) => AnyView::StatefulsetRollout(
-                diagnosis::statefulset_rollout(session, &self.found, it).await.into(),
+                StatefulsetRolloutView::diagnosed(session, &self.found, it).await.into(),
             ),
             AnyFacts::Rollout(it) => {
-                AnyView::Rollout(diagnosis::rollout(session, &self.found, it).await.into())
+                AnyView::Rollout(RolloutView::diagnosed(session, &self.found, it).await.into())
             }
         }
     }
@@ -139,8 +142,8 @@ impl ShownRollout {
     /// Which attempt the checks watch, and whether it has failed. A retry or a waiver raises no
     /// generation, and whoever saw a step being watched has not agreed to pass over its failure.
     fn attempt(&self) -> Value {
-        let summary = self.listed().summary;
-        let check = summary.check().filter(|it| it.status.is_open());
+        let summary = self.summary();
+        let check = summary.check.filter(|it| it.status.is_open());
         json!(check.map(|it| (it.status.watch.since, it.has_failed())))
     }
 }

@@ -1,14 +1,13 @@
 //! Why a rollout is blocked.
 
-use crate::warning::Warning;
-use cluster::Front;
+use std::fmt;
+
 use engine::Named;
 use engine::reason::Reason;
 use engine::rejection::Rejection;
+use jiff::Timestamp;
 use resources::progress::{Condition, Reported};
-use resources::rollout::BatchRelease;
 use serde::{Serialize, Serializer};
-use std::fmt;
 
 /// Why a rollout is blocked.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -17,13 +16,15 @@ pub struct Blocked {
     #[serde(serialize_with = "serialize_name")]
     pub reason: Option<Reported<Reason>>,
     pub message: String,
+    #[serde(skip)]
+    pub since: Option<Timestamp>,
 }
 
 impl Blocked {
     /// The block of a rejected revision, if it is held.
-    pub fn by_hold(rejected: Option<&Rejection>) -> Option<Self> {
+    pub(crate) fn by_hold(rejected: Option<&Rejection>) -> Option<Self> {
         let message = rejected.filter(|it| it.held)?.message();
-        Some(Self { reason: Some(Reported::Known(Reason::RevisionRejected)), message })
+        Some(Self { reason: Some(Reported::Known(Reason::RevisionRejected)), message, since: None })
     }
 
     /// The reason, if there is one that this version knows.
@@ -34,7 +35,11 @@ impl Blocked {
 
 impl<K> From<&Condition<K>> for Blocked {
     fn from(condition: &Condition<K>) -> Self {
-        Self { reason: condition.reason.clone(), message: condition.message.clone() }
+        Self {
+            reason: condition.reason.clone(),
+            message: condition.message.clone(),
+            since: condition.since,
+        }
     }
 }
 

@@ -1,12 +1,13 @@
 //! The checks of a rollout's current or last step.
 
-use crate::age::{age, span};
 use cluster::Front;
 use engine::analysis::Verdict;
 use engine::checks::{CheckStatus, State};
 use jiff::{SignedDuration, Timestamp};
 use kube::core::ObjectMeta;
 use serde::{Serialize, Serializer};
+
+use crate::age::{age, span};
 
 /// `status.check`, which is also its JSON.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,14 +1,15 @@
 //! The steps of a release: their sizes in Pods, their pauses and their state.
 
-use crate::age::span;
-use crate::state::RolloutState;
 use cluster::Kind;
 use engine::front::Style;
 use engine::quantity::step_size;
 use resources::progress::{BatchReleaseProgress, Share};
-use resources::rollout::PlanError;
-use resources::rollout::{Rollout, StepPause, StepPlan};
+use resources::rollout::{PlanError, Rollout, StepPause, StepPlan};
 use serde::Serialize;
+
+use crate::age::span;
+use crate::named_enum;
+use crate::state::RolloutState;
 
 /// One step.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -28,9 +29,42 @@ pub struct StepView {
     pub traffic: Option<Share>,
     /// `approval`, `30s`, or `none`.
     pub pause: String,
-    /// The step's state; empty outside a release.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub state: String,
+    #[serde(skip_serializing_if = "StepProgress::is_ahead")]
+    pub state: StepProgress,
+}
+
+named_enum! {
+    /// How far a step has come. The last three are a BatchRelease's.
+    StepProgress {
+        /// It is still to come, or there is no release.
+        Ahead = "",
+        Updating = "updating",
+        Checking = "waits for checks",
+        CheckFailed = "failed its checks",
+        Approval = "waits for approval",
+        TimedPause = "pauses",
+        Approved = "approved",
+        Paused = "paused",
+        Done = "done",
+        Upgrading = "upgrading",
+        Verifying = "verifying",
+        Ready = "ready",
+    }
+}
+
+impl StepProgress {
+    pub fn is_ahead(&self) -> bool {
+        *self == Self::Ahead
+    }
+
+    /// That of `step`, if this is the progress of the step `current`.
+    pub(crate) fn of_step(self, step: i64, current: i64) -> Self {
+        match step.cmp(&current) {
+            std::cmp::Ordering::Less => Self::Done,
+            std::cmp::Ordering::Equal => self,
+            std::cmp::Ordering::Greater => Self::Ahead,
+        }
+    }
 }
 
 /// The size of a workload.
@@ -113,7 +147,7 @@ pub fn steps(
             adds,
             traffic: None,
             pause: pause(plan, index),
-            state: state.map_or(String::new(), |state| step_state(state, index)),
+            state: state.map_or(StepProgress::Ahead, |state| step_state(state, index)),
         }
     };
     plan.steps.iter().enumerate().map(view).collect()
@@ -127,26 +161,20 @@ pub fn with_traffic(mut steps: Vec<StepView>, rollout: &Rollout) -> Vec<StepView
     steps
 }
 
-/// Describes the state of step `index`, from 0.
-fn step_state(state: &RolloutState, index: usize) -> String {
-    let own = i64::try_from(index + 1).unwrap_or(i64::MAX);
-    let (current, word) = match state {
-        RolloutState::Updating(step) => (*step, "updating"),
-        RolloutState::Checking(step, _) => (*step, "waits for checks"),
-        RolloutState::CheckFailed(step) => (*step, "failed its checks"),
-        RolloutState::Approval(step) => (*step, "waits for approval"),
-        RolloutState::TimedPause(step, _) => (*step, "pauses"),
-        RolloutState::Approved(step) => (*step, "approved"),
-        RolloutState::Paused(step) => (*step, "paused"),
-        RolloutState::Held | RolloutState::Beginning => return String::new(),
-        RolloutState::Ending => return "done".to_owned(),
-        _ => return String::new(),
+/// How far step `index`, from 0, has come.
+fn step_state(state: &RolloutState, index: usize) -> StepProgress {
+    let (current, progress) = match *state {
+        RolloutState::Updating(step) => (step, StepProgress::Updating),
+        RolloutState::Checking(step, _) => (step, StepProgress::Checking),
+        RolloutState::CheckFailed(step) => (step, StepProgress::CheckFailed),
+        RolloutState::Approval(step) => (step, StepProgress::Approval),
+        RolloutState::TimedPause(step, _) => (step, StepProgress::TimedPause),
+        RolloutState::Approved(step) => (step, StepProgress::Approved),
+        RolloutState::Paused(step) => (step, StepProgress::Paused),
+        RolloutState::Ending => return StepProgress::Done,
+        _ => return StepProgress::Ahead,
     };
-    match own.cmp(&current) {
-        std::cmp::Ordering::Less => "done".to_owned(),
-        std::cmp::Ordering::Equal => word.to_owned(),
-        std::cmp::Ordering::Greater => String::new(),
-    }
+    progress.of_step(i64::try_from(index + 1).unwrap_or(i64::MAX), current)
 }
 
 /// The steps, or why they cannot be followed.

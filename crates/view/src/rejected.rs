@@ -7,9 +7,6 @@ use resources::rejection::RejectedStatus;
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::facts::revision::Revision;
-use crate::facts::workload::WorkloadFacts;
-
 /// The rejection of a Rollout or StatefulsetRollout.
 pub fn of(rollout: &Value) -> Option<Rejection> {
     RejectedStatus::deserialize(&rollout["status"]["rejected"]).ok().as_ref().map(Into::into)
@@ -31,8 +28,16 @@ pub fn has_ended(workload: &Value) -> bool {
     !rejected::read(workload).is_some_and(|it| it.rejected.held) && !has_template(workload)
 }
 
-/// What `get` notes about a rejection that holds nothing yet.
-pub fn note(rollout: &Value) -> Option<String> {
-    let revision = of(rollout).filter(|it| !it.held)?.title();
-    Some(format!("{revision} was rejected, and is held back if Argo CD or Flux applies it again"))
+/// The version that the Pods run, if the workload has the rejected template. Empty if it is not on record.
+pub(crate) fn running_version(workload: &Value) -> Option<String> {
+    rejected::read(workload).filter(|_| has_template(workload)).map(|it| it.restored_version)
+}
+
+/// The workload's record, as it has to be for a copy whose template is cut down to `template`.
+pub(crate) fn record_beside(workload: &Value, template: &Value) -> Option<String> {
+    let mut record = rejected::read(workload)?;
+    if has_template(workload) {
+        record.template = template_fingerprint(template);
+    }
+    Some(record.text())
 }

@@ -1,10 +1,11 @@
 //! A Rollout's traffic, in words.
 
-use crate::state::RolloutState;
 use engine::front::rollout::StepState;
 use engine::reason::Reason;
 use engine::traffic::Targets;
 use resources::progress::RolloutProgress;
+
+use crate::state::RolloutState;
 
 /// Whether the step waits for its share to be in effect. One without old or without new Pods does not.
 pub(crate) fn lacks_share(status: &RolloutProgress) -> bool {
@@ -15,7 +16,7 @@ pub(crate) fn lacks_share(status: &RolloutProgress) -> bool {
 }
 
 /// Completes "it waits for …", if that is traffic. `routes` is whether the release has changed any routing.
-pub(super) fn awaited(
+pub(crate) fn awaited(
     state: &RolloutState,
     status: &RolloutProgress,
     routes: bool,

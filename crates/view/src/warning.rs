@@ -1,22 +1,16 @@
 //! Problems that a rollout's phase does not show: a silent operator, changes that are not held, more
 //! updated Pods than the step allows.
 
-use crate::age::age;
-use crate::blocked::name_of;
-use cluster::elector;
-use cluster::lease::{Durations, LeaseRecord};
-use engine::front::{batch_release, rollout, statefulset_rollout};
+use engine::front::{batch_release, statefulset_rollout};
 use engine::reason::Reason;
 use jiff::Timestamp;
 use resources::progress::{
     BatchReleaseProgress, Condition, RolloutProgress, StatefulsetRolloutProgress, Stranded,
 };
 use serde::Serialize;
-use serde_json::Value;
 
-use crate::commands::Commands;
-use crate::find::FoundRollout;
-use crate::{Session, VerbError};
+use crate::age::age;
+use crate::blocked::name_of;
 
 /// The reason of the warning about Pods that are down because of Nodes.
 pub const PODS_STRANDED: &str = "PodsStranded";

@@ -1,16 +1,13 @@
 //! What a summary reads of a workload.
 
-use crate::warning::Warning;
-use crate::{Activity, Summary, kind};
-use cluster::{Front, Kind};
-use futures::join;
-use jiff::Timestamp;
+use cluster::Kind;
+use resources::rejection;
 use resources::rollout::names::{ABORTED, CONTROL_INFO, IN_PROGRESSING};
-use resources::rollout::{BatchRelease, Rollout, WorkloadRef};
-use resources::statefulset_rollout::{StatefulsetRollout, pod_version};
-use serde::Serialize;
+use resources::statefulset_rollout::pod_version;
 use serde_json::{Map, Value, json};
-use std::collections::BTreeMap;
+
+use crate::kind;
+use crate::rejected::record_beside;
 
 /// The parts of a workload that its Rollout's activity, version and counts depend on, for a cache.
 pub fn essentials(workload: &Value) -> Value {
@@ -20,11 +17,15 @@ pub fn essentials(workload: &Value) -> Value {
     };
     let (metadata, spec) = (&workload["metadata"], &workload["spec"]);
     let marks = [IN_PROGRESSING, CONTROL_INFO, ABORTED];
-    let marks = only(&metadata["annotations"], &|key, _| marks.contains(&key));
+    let mut marks = only(&metadata["annotations"], &|key, _| marks.contains(&key));
     let labels = json!({"app.kubernetes.io/version": pod_version(&spec["template"]).version});
+    let template = json!({"metadata": {"labels": labels}});
+    marks.extend(
+        record_beside(workload, &template).map(|it| (rejection::ANNOTATION.to_owned(), it.into())),
+    );
     json!({
         "metadata": {"generation": metadata["generation"], "annotations": marks},
-        "spec": {"replicas": spec["replicas"], "template": {"metadata": {"labels": labels}}},
+        "spec": {"replicas": spec["replicas"], "template": template},
         "status": only(&workload["status"], &|_, value| value.is_number()),
     })
 }

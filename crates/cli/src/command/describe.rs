@@ -3,13 +3,16 @@
 mod events;
 
 use cluster::{Clock, Front};
-use engine::front::{rollout, statefulset_rollout};
+use engine::front::rollout;
 use jiff::Timestamp;
 use resources::rollout::BatchRelease;
 use resources::slack::SLACK_FAILING;
 use resources::statefulset_rollout::NOT_CALLED_BACK;
 use serde::Serialize;
 use serde_json::{Value, json};
+use verbs::detail::batch_release::BatchReleaseView;
+use verbs::detail::rollout::RolloutView;
+use verbs::detail::statefulset_rollout::StatefulsetRolloutView;
 use verbs::detail::workload::RevisionView;
 use verbs::facts::StatefulsetRolloutFacts;
 use verbs::facts::rollout::RolloutFacts;
@@ -17,8 +20,7 @@ use verbs::facts::workload::WorkloadFacts;
 use verbs::find::{FoundRollout, find, workload};
 use verbs::name::RolloutName;
 use verbs::read::decoded;
-use verbs::{Session, diagnosis, resource};
-use view::Summary;
+use verbs::{Session, resource};
 use view::age::age;
 use view::plan::StepView;
 
@@ -107,7 +109,7 @@ async fn by_percent(
     now: Timestamp,
 ) -> Result<Description, Failure> {
     let mut facts = StatefulsetRolloutFacts::fetch(session, found.raw.clone()).await?;
-    let mut view = diagnosis::statefulset_rollout(session, found, &mut facts).await;
+    let mut view = StatefulsetRolloutView::diagnosed(session, found, &mut facts).await;
     view.summary.warnings.extend(verbs::caveat::of_statefulset_rollout(session, &facts).await);
     let mut spec = facts.raw["spec"].clone();
     if let Some(spec) = spec.as_object_mut() {
@@ -140,7 +142,7 @@ async fn by_steps(
     now: Timestamp,
 ) -> Result<Description, Failure> {
     let mut facts = RolloutFacts::fetch(session, found.raw.clone()).await?;
-    let mut view = diagnosis::rollout(session, found, &mut facts).await;
+    let mut view = RolloutView::diagnosed(session, found, &mut facts).await;
     view.summary.warnings.extend(verbs::caveat::of_rollout(session, &facts).await);
     let mut spec = facts.raw["spec"]["strategy"].clone();
     if let Some(strategy) = spec.as_object_mut() {
@@ -195,8 +197,7 @@ async fn of_release(
     let seen: BatchRelease = decoded(&found.raw, "batchrelease")?;
     let reference = seen.spec.workload_ref.clone().unwrap_or_default();
     let workload = workload(session, &found.namespace, &reference).await?;
-    let all =
-        diagnosis::batch_release(session, found, BatchSummary::of(&seen, workload.as_ref())).await;
+    let all = BatchReleaseView::diagnosed(session, found, &seen, workload.as_ref()).await;
     let mut spec = found.raw["spec"]["releasePlan"].clone();
     if let Some(plan) = spec.as_object_mut() {
         plan.remove("batches");
@@ -209,7 +210,7 @@ async fn of_release(
         release: Value::Null,
         events: events::read(session, &uids(found, None, workload.as_ref())).await?,
         parts: TextSections {
-            header: show::batch::text(&all, paint, room, now),
+            header: show::batch_release::text(&all, paint, room, now),
             ..TextSections::default()
         },
     })

@@ -47,7 +47,7 @@ fn render(view: &AnyView, paint: Paint, room: usize, now: Timestamp, wide: bool)
     match view {
         AnyView::StatefulsetRollout(view) => tree::tree(view, paint, room, now, wide),
         AnyView::Rollout(view) => show::rollout::tree(view, paint, room, now, wide),
-        AnyView::BatchRelease(view) => show::batch::text(view, paint, room, now),
+        AnyView::BatchRelease(view) => show::batch_release::text(view, paint, room, now),
     }
 }
 

@@ -12,8 +12,8 @@ use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit};
 use crate::out::{Format, Out};
 use crate::screen::Screen;
+use crate::show::line::argument;
 use crate::show::list::{ListLayout, summary, table, warnings};
-use crate::show::row::RolloutRow;
 
 /// List rollouts, those in trouble first
 #[derive(clap::Args, Debug)]
@@ -123,8 +123,7 @@ async fn show(session: &Session, flags: &ListArgs, out: &mut Out, clock: &Clock)
 fn print_data(rows: &[ListedRollout], flags: &ListArgs, out: &mut Out) -> std::io::Result<()> {
     let format = if flags.output == ListFormat::Json { Format::Json } else { Format::Yaml };
     if flags.output == ListFormat::Name {
-        let mut rows = rows.iter().map(|it| RolloutRow::of(&it.summary));
-        rows.try_for_each(|row| out.line(&format!("{}/{}", row.kind, row.name)))
+        rows.iter().try_for_each(|row| out.line(&argument(&row.summary)))
     } else if flags.watch {
         rows.iter().try_for_each(|row| out.change(format, row))
     } else {

@@ -22,9 +22,8 @@ use crate::advice::with_advice;
 use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit, Failure};
 use crate::out::{Format, Out, PlainFormat};
-use crate::show::line::line;
+use crate::show::line::{line, title};
 use crate::show::paint::Paint;
-use crate::show::row::RolloutRow;
 use crate::stderr::print_error;
 
 /// Wait for a rollout
@@ -87,7 +86,7 @@ struct WaitResult {
     exit_code: u8,
     message: String,
     #[serde(flatten)]
-    rollout: RolloutSummary,
+    rollout: Summary,
     #[serde(flatten)]
     diagnosis: Diagnosis,
 }
@@ -107,7 +106,7 @@ async fn wait(session: &Session, flags: &StatusArgs, out: &mut Out) -> CommandRe
     let mut seen = Observation::at(session, &found, &flags.goals).await?;
     loop {
         waiter.print_change(&seen, out)?;
-        waiter.warn(seen.summary.warnings(), session.now(), out)?;
+        waiter.warn(&seen.summary.warnings, session.now(), out)?;
         if let Some((exit, message)) = waiter.check_goals(&seen) {
             let mut diagnosis = Diagnosis::default();
             // After a rollback the workload's Pods are the stable ones, which did not cause it.
@@ -142,7 +141,7 @@ fn end(
     flags: &StatusArgs,
     exit: Exit,
     message: String,
-    rollout: RolloutSummary,
+    rollout: Summary,
     diagnosis: Diagnosis,
     out: &mut Out,
 ) -> CommandResult {
@@ -152,7 +151,7 @@ fn end(
         Exit::TimedOut => "timeout",
         Exit::Failed | Exit::Usage | Exit::Absent => "failed",
     };
-    let text = printable(&format!("{}: {message}", RolloutRow::of(&rollout).title()));
+    let text = printable(&format!("{}: {message}", title(&rollout)));
     let end = WaitResult { result, exit_code: exit.code(), message, rollout, diagnosis };
     match Format::from(flags.output) {
         Format::Text | Format::Wide if exit == Exit::Done => out.line(&text)?,
@@ -175,7 +174,7 @@ fn end(
 struct Waiter<'a> {
     flags: &'a StatusArgs,
     began: Instant,
-    printed: Option<RolloutRow>,
+    printed: Option<String>,
     /// The warnings that are printed already.
     warned: Vec<Warning>,
     /// A release by steps was seen to go forward.
@@ -216,17 +215,18 @@ impl<'a> Waiter<'a> {
             print_error("the rollout was deleted and created again; waiting for the new one");
             self.blocked_since = None;
         }
-        let all = &RolloutRow::of(&seen.summary);
-        match &all.unseen {
+        let unseen = seen.summary.unseen();
+        let shown = unseen.clone().unwrap_or_else(|| line(&seen.summary, out.paint()));
+        match &unseen {
             None => {
                 (self.unseen_since, self.unseen_printed) = (None, false);
-                if self.printed.as_ref().is_none_or(|printed| printed != all) && text {
-                    out.line(&line(all, out.paint()))?;
+                if self.printed.as_ref() != Some(&shown) && text {
+                    out.line(&shown)?;
                 }
             }
             Some(unseen) => self.print_unseen(unseen, out)?,
         }
-        self.printed = Some(all.clone());
+        self.printed = Some(shown);
         Ok(())
     }
 

@@ -4,7 +4,7 @@
 use std::ffi::OsString;
 use std::time::Duration;
 
-use clap::{Arg, Command, CommandFactory, FromArgMatches, ValueHint};
+use clap::{Arg, Command, ValueHint};
 use verbs::Session;
 
 use super::words::{open_flag, positionals, subcommand, takes_rollout};
@@ -12,7 +12,7 @@ use crate::command::CommandLine;
 use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit};
 use crate::out::Out;
-use crate::show::row::RolloutRow;
+use crate::show::line::argument;
 
 /// Cobra's directives: whether the shell falls back to file names.
 const FILES: &str = ":0";
@@ -115,13 +115,13 @@ async fn from_cluster(session: &Session, wanted: &Candidates, typed: &str) -> Op
             .collect();
     }
     let rollouts = verbs::list::list(session, Some(&session.namespace)).await.ok()?;
-    let rows = rollouts.iter().map(RolloutRow::of);
+    let rows = rollouts.into_iter();
     let Some((kind, _)) = typed.split_once('/') else {
         return Some(rows.map(|row| row.name).collect());
     };
     // Keep the type as it was typed, which may be a short name.
     let prefix = format!("{}/", verbs::name::object(&format!("{kind}/name")).ok()?.kind?.word());
-    let names = rows.flat_map(|row| [format!("{}/{}", row.kind, row.name), row.workload]);
+    let names = rows.flat_map(|row| [argument(&row), row.workload]);
     Some(names.filter_map(|name| Some(format!("{kind}/{}", name.strip_prefix(&prefix)?))).collect())
 }
 

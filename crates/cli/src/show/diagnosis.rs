@@ -9,7 +9,7 @@ use super::table::{Cell, toned};
 /// The header lines `Cause` and `Note`.
 pub(super) fn findings(diagnosis: &Diagnosis) -> impl Iterator<Item = (&'static str, Cell)> {
     let cause = diagnosis.cause.iter().map(|cause| ("Cause", toned(Tone::Bad, cause)));
-    cause.chain(diagnosis.notes.iter().map(|note| ("Note", note.as_str().into())))
+    cause.chain(diagnosis.notes.iter().map(|note| ("Note", note.to_string().into())))
 }
 
 /// The section `Next`. Commands are never folded, so that they can be pasted.

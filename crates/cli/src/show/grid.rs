@@ -2,6 +2,8 @@
 
 use verbs::detail::statefulset_rollout::StatefulsetRolloutView;
 use verbs::detail::workload::{PodView, ordinal};
+use view::grid::Colour;
+use view::pod::PodHealth;
 
 use super::paint::{Paint, Tone};
 
@@ -25,7 +27,7 @@ pub(crate) fn grid(view: &StatefulsetRolloutView, paint: Paint, width: usize) ->
     let pods = view.pods();
     let groups = (width.max(12) / 11).clamp(1, 10);
     let first = pods.first().map_or(0, |(pod, _)| ordinal(&pod.name));
-    let replicas = u32::try_from(view.summary.replicas).unwrap_or(0);
+    let replicas = view.summary.replicas;
     let end = pods.last().map_or(0, |(pod, _)| ordinal(&pod.name) + 1);
     let mut next = pods.iter().peekable();
     let mut text = String::new();
@@ -45,22 +47,20 @@ pub(crate) fn grid(view: &StatefulsetRolloutView, paint: Paint, width: usize) ->
 
 /// Mark and tone of a Pod; `updated`, if it runs the update revision.
 pub(crate) fn mark(pod: &PodView, updated: bool) -> (&'static str, Tone) {
-    match (pod.state.as_str(), updated) {
-        ("Ready", true) => ("■", Tone::Good),
-        ("Ready", false) => ("□", Tone::Faint),
-        ("Terminating", _) => ("×", Tone::Busy),
-        ("Starting" | "Pending", true) => ("▣", Tone::Busy),
-        ("Starting" | "Pending", false) => ("▫", Tone::Busy),
-        _ => ("!", Tone::Bad),
+    match Colour::of_ready(updated, pod.leaked).with_health(&pod.state, false) {
+        Colour::New | Colour::Leaked => ("■", Tone::Good),
+        Colour::Old => ("□", Tone::Faint),
+        Colour::Moving if pod.state == PodHealth::Terminating => ("×", Tone::Busy),
+        Colour::Moving => (if updated { "▣" } else { "▫" }, Tone::Busy),
+        Colour::Broken => ("!", Tone::Bad),
     }
 }
 
 /// A bar of what is done, as [`share_bar`] draws it.
 pub(crate) fn bar(view: &StatefulsetRolloutView, paint: Paint, width: usize) -> String {
     let all = &view.summary;
-    let pods = |count: i64| u32::try_from(count.max(0)).unwrap_or(u32::MAX);
-    let (done, target) = (pods(all.updated_replicas), pods(all.target_replicas));
-    share_bar(done, target, pods(all.replicas), paint, width)
+    let done = u32::try_from(all.updated_replicas).unwrap_or(0);
+    share_bar(done, all.target_replicas, all.replicas, paint, width)
 }
 
 /// A bar of Pods: those that are updated, what is left to the target, and the rest.

@@ -2,15 +2,16 @@
 
 use std::collections::BTreeMap;
 
+use cluster::Front;
 use jiff::Timestamp;
 use view::age::age;
-use view::state::RolloutState;
 use view::warning::Warning;
-use view::{Activity, ListedRollout, Summary};
+use view::{Activity, ListedRollout};
 
 use super::fold::fold;
+use super::line::{argument, progress, title};
+use super::mark;
 use super::paint::{Paint, Tone};
-use super::row::RolloutRow;
 use super::table::{Cell, columns, toned};
 
 /// The columns and the width of a list.
@@ -36,20 +37,19 @@ pub(crate) fn table(
     if layout.wide {
         heading.extend(["WORKLOAD", "IDENTITY", "LEAKED", "GENERATION"]);
     }
-    let mut rows: Vec<_> = rollouts.iter().map(|it| (it, RolloutRow::of(&it.summary))).collect();
-    rows.sort_by_key(|(it, _)| (it.activity, it.since));
+    let mut rows: Vec<_> = rollouts.iter().collect();
+    rows.sort_by_key(|it| (it.activity, it.since));
     // Where there are several kinds, a name alone is ambiguous.
-    let mixed = rows.iter().any(|(_, row)| row.kind != rows[0].1.kind);
-    let mut grid: Vec<_> =
-        rows.iter().map(|(it, row)| cells(it, row, layout, mixed, now)).collect();
+    let mixed = rows.iter().any(|it| it.summary.front != rows[0].summary.front);
+    let mut grid: Vec<_> = rows.iter().map(|it| cells(it, layout, mixed, now)).collect();
     let plain = columns(Paint::default(), &heading, &grid);
     let used = plain.lines().map(|line| line.chars().count()).max().unwrap_or(0);
     let left = layout.room.saturating_sub(used + 2);
 
     heading.push(if left >= "REASON".len() { "REASON" } else { "" });
     let mut below = vec![Vec::new()];
-    for ((rollout, row), cells) in rows.iter().zip(&mut grid) {
-        let reason = reason(rollout, row);
+    for (rollout, cells) in rows.iter().zip(&mut grid) {
+        let reason = reason(rollout);
         let fits = reason.chars().count() <= left;
         // For these two, STATE says it all.
         let routine = matches!(rollout.activity, RolloutActivity::Approval | RolloutActivity::Idle);
@@ -68,62 +68,43 @@ pub(crate) fn table(
     text
 }
 
-fn reason(rollout: &ListedRollout, row: &RolloutRow) -> String {
-    match (&rollout.summary, rollout.activity) {
-        (_, RolloutActivity::Unready) => format!("not every Pod is ready: {}", row.counts),
-        (RolloutSummary::Rollout(it), RolloutActivity::Idle | RolloutActivity::Paused)
-            if it.state == RolloutState::Healthy =>
-        {
-            String::new()
-        }
-        _ => row.blocked.as_ref().unwrap_or(&row.reason).clone(),
+fn reason(rollout: &ListedRollout) -> String {
+    match rollout.activity {
+        Activity::Unready => format!("not every Pod is ready: {}", rollout.summary.counts()),
+        _ => rollout.summary.remark(),
     }
 }
 
-fn cells(
-    rollout: &ListedRollout,
-    row: &RolloutRow,
-    layout: ListLayout,
-    mixed: bool,
-    now: Timestamp,
-) -> Vec<Cell> {
+fn cells(rollout: &ListedRollout, layout: ListLayout, mixed: bool, now: Timestamp) -> Vec<Cell> {
+    let row = &rollout.summary;
     let (mark, tone) = match rollout.activity {
         RolloutActivity::Stuck => ("✖", Tone::Bad),
-        _ => row.mark,
+        _ => mark::of(row),
     };
     let since = rollout.since.map(|since| format!(" {}", age(since, now))).unwrap_or_default();
-    let name = if mixed { format!("{}/{}", row.kind, row.name) } else { row.name.clone() };
+    let name = if mixed { argument(row) } else { row.name.clone() };
     let mut cells = Vec::from_iter(layout.namespaces.then(|| row.namespace.as_str().into()));
     cells.extend([
         name.into(),
-        toned(tone, format!("{mark} {}", row.phase)),
-        row.progress.as_str().into(),
-        row.updated.as_str().into(),
-        row.ready.as_str().into(),
+        toned(tone, format!("{mark} {}", row.phase_word())),
+        progress(row).into(),
+        format!("{}/{}/{}", row.updated_replicas, row.target_replicas, row.replicas).into(),
+        row.ready_replicas.to_string().into(),
         row.version.as_str().into(),
         row.created.map(|created| age(created, now)).unwrap_or_default().into(),
-        toned(tone, format!("{}{since}", word(rollout.activity))),
+        toned(tone, format!("{}{since}", rollout.activity)),
     ]);
     if layout.wide {
+        let leaked =
+            (row.front == Front::StatefulsetRollout).then(|| row.leaked_replicas.to_string());
         cells.extend([
             row.workload.as_str().into(),
-            row.id.as_str().into(),
-            row.leaked.as_str().into(),
+            row.rollout_id.as_str().into(),
+            leaked.unwrap_or_default().into(),
             format!("{}/{}", row.observed_generation, row.generation).into(),
         ]);
     }
     cells
-}
-
-fn word(activity: RolloutActivity) -> &'static str {
-    match activity {
-        RolloutActivity::Stuck => "stuck",
-        RolloutActivity::Unready => "unready",
-        RolloutActivity::Approval => "approval",
-        RolloutActivity::Paused => "paused",
-        RolloutActivity::Moving => "moving",
-        RolloutActivity::Idle => "idle",
-    }
 }
 
 /// `200 rollouts: 6 stuck, 54 waiting for approval, 140 idle`.
@@ -136,7 +117,7 @@ pub(crate) fn summary(rollouts: &[ListedRollout], shown: usize) -> String {
         .into_iter()
         .map(|(activity, count)| match activity {
             RolloutActivity::Approval => format!("{count} waiting for approval"),
-            other => format!("{count} {}", word(other)),
+            other => format!("{count} {other}"),
         })
         .collect();
     let shown = if shown < rollouts.len() { format!(" ({shown} shown)") } else { String::new() };
@@ -150,9 +131,9 @@ pub(crate) fn summary(rollouts: &[ListedRollout], shown: usize) -> String {
 pub(crate) fn warnings(rows: &[ListedRollout], paint: Paint, now: Timestamp) -> String {
     let mut by_reason: BTreeMap<&str, (&Warning, Vec<String>)> = BTreeMap::new();
     for row in rows {
-        for warning in row.summary.warnings() {
+        for warning in &row.summary.warnings {
             let (_, titles) = by_reason.entry(&warning.reason).or_insert((warning, Vec::new()));
-            titles.push(RolloutRow::of(&row.summary).title());
+            titles.push(title(&row.summary));
         }
     }
     let mut text = String::new();

@@ -1,10 +1,10 @@
-//! Renders the views of the `verbs` crate as text. Nothing here does I/O.
+//! Renders summaries and views as text. Nothing here does I/O.
 //!
 //! Other people wrote much of that text, in annotations, labels and messages. It gets out only through
 //! a table's cell, [`paint::Paint::text`], [`lines`] or `printable`, which blank what could control
 //! a terminal or fake a line.
 
-pub(crate) mod batch;
+pub(crate) mod batch_release;
 pub(crate) mod checks;
 pub(crate) mod diagnosis;
 pub(crate) mod fold;
@@ -19,7 +19,6 @@ pub(crate) mod freezes;
 pub(crate) mod rehearsal;
 pub(crate) mod releases;
 pub(crate) mod rollout;
-pub(crate) mod row;
 pub(crate) mod steps;
 pub(crate) mod table;
 pub(crate) mod tree;

@@ -3,48 +3,15 @@
 use cluster::Front;
 use jiff::Timestamp;
 use verbs::detail::rollout::RolloutView;
-use verbs::resource;
-use view::Summary;
-use view::state::RolloutState;
+use view::Activity;
 
-use super::mark::{health, of_steps};
-use super::paint::{Paint, Tone};
+use super::paint::Paint;
 use super::steps::table;
 use super::table::{Cell, pairs, toned};
 use super::tree::{
     Root, branches, describe_budget, last_lines, rule_lines, unless_restarted, versions,
 };
-use super::{diagnosis, step_check};
-use crate::show::row::RolloutRow;
-
-/// A Rollout in a row.
-pub(crate) fn row(all: &StepsSummary) -> RolloutRow {
-    let reason = match &all.blocked {
-        Some(blocked) => blocked.message.clone(),
-        None => format!("waits for {}", all.waits_for),
-    };
-    RolloutRow {
-        kind: resource::word(Front::Rollout),
-        namespace: all.namespace.clone(),
-        name: all.name.clone(),
-        workload: all.workload.clone(),
-        phase: all.phase_word().to_owned(),
-        mark: mark(all),
-        progress: all.progress(),
-        updated: format!("{}/{}/{}", all.updated_replicas, all.target_replicas, all.replicas),
-        ready: all.ready_replicas.to_string(),
-        counts: all.counts(),
-        version: all.version.clone(),
-        reason,
-        blocked: all.blocked.as_ref().map(|blocked| blocked.message.clone()),
-        unseen: all.unseen(),
-        id: all.rollout_id.clone(),
-        leaked: String::new(),
-        generation: all.generation,
-        observed_generation: all.observed_generation,
-        created: all.created,
-    }
-}
+use super::{diagnosis, mark, step_check};
 
 /// The whole picture; sentences are folded to `room` characters, columns are not.
 pub(crate) fn tree(
@@ -55,7 +22,7 @@ pub(crate) fn tree(
     wide: bool,
 ) -> String {
     let all = &view.summary;
-    let (mark, tone) = unless_restarted(mark(all), &view.revisions);
+    let (mark, tone) = unless_restarted(mark::of(all), &view.revisions);
     let root = Root {
         name: &all.name,
         state: toned(tone, format!("{mark} {}", all.phase_word())),
@@ -77,23 +44,27 @@ pub(crate) fn tree(
 /// The lines above the tree.
 pub(crate) fn header(view: &RolloutView, paint: Paint, room: usize, now: Timestamp) -> String {
     let all = &view.summary;
-    let (mark, tone) = unless_restarted(mark(all), &view.revisions);
+    let (mark, tone) = unless_restarted(mark::of(all), &view.revisions);
     let mut state = format!("{mark} {}", all.phase_word());
-    if all.observed_generation < all.generation && all.phase.is_some() {
+    if all.observed_generation < all.generation && !all.phase.is_empty() {
         state.push_str(&format!(
             " (status of generation {}; the spec is at {})",
             all.observed_generation, all.generation
         ));
     }
-    let step = match &all.step_state {
-        Some(state) if all.state.is_in_progress() => {
-            format!("{} of {}: {state}", all.step, all.steps)
-        }
-        _ => String::new(),
+    let step = match all.state.is_in_progress() && !all.step_state.is_empty() {
+        true => format!("{} of {}: {}", all.step, all.plan.len(), all.step_state),
+        false => String::new(),
     };
     let traffic = all.traffic.as_ref().map(|share| format!("to the new Pods: {share}"));
     let blocked = all.blocked.as_ref();
-    let message = if blocked.is_some() { "" } else { all.message.as_str() };
+    // During a release, the message only repeats what it waits for.
+    let message =
+        if blocked.is_some() || all.state.is_in_progress() || all.activity() == Activity::Unready {
+            ""
+        } else {
+            all.message.as_str()
+        };
     // The line Blocked has the details then.
     let waits_for = if blocked.is_some() && all.state.is_in_progress() && !all.awaits_traffic {
         all.state.waits_for()
@@ -108,7 +79,7 @@ pub(crate) fn header(view: &RolloutView, paint: Paint, room: usize, now: Timesta
         ("Phase", toned(tone, state)),
         ("Step", step.into()),
         ("Traffic", traffic.unwrap_or_default().into()),
-        ("Group", all.group.as_ref().map(|it| it.words(&all.name)).unwrap_or_default().into()),
+        ("Group", all.group_words().unwrap_or_default().into()),
         ("Domain", all.domain.as_deref().unwrap_or_default().into()),
         ("Message", message.into()),
         ("Waits for", waits_for.into()),
@@ -126,14 +97,4 @@ pub(crate) fn header(view: &RolloutView, paint: Paint, room: usize, now: Timesta
     pairs(paint, room, &lines)
         + &step_check::table(all.check.as_ref(), paint)
         + &diagnosis::next(&view.diagnosis, paint)
-}
-
-/// Mark and tone.
-pub(crate) fn mark(all: &StepsSummary) -> (&'static str, Tone) {
-    match &all.state {
-        _ if all.blocked.is_some() => ("✖", Tone::Bad),
-        RolloutState::Approval(_) | RolloutState::Paused(_) => ("‖", Tone::Busy),
-
-        _ => health(of_steps(all.phase.as_ref()), all.ready_replicas, all.replicas.into()),
-    }
 }

@@ -1,6 +1,6 @@
 //! Renders the steps of a release as a table.
 
-use view::plan::StepView;
+use view::plan::{StepProgress, StepView};
 
 use super::paint::{Paint, Tone};
 use super::table::{Cell, columns, toned};
@@ -9,10 +9,10 @@ use super::table::{Cell, columns, toned};
 pub(crate) fn table(steps: &[StepView], paint: Paint) -> String {
     let routed = steps.iter().any(|step| step.traffic.is_some());
     let row = |step: &StepView| -> Vec<Cell> {
-        let tone = match step.state.as_str() {
-            "done" => Tone::Good,
-            "failed its checks" => Tone::Bad,
-            "" => Tone::Faint,
+        let tone = match step.state {
+            StepProgress::Done => Tone::Good,
+            StepProgress::CheckFailed => Tone::Bad,
+            StepProgress::Ahead => Tone::Faint,
             _ => Tone::Busy,
         };
         let number = |number: Option<u32>| number.map(|n| n.to_string()).unwrap_or_default();
@@ -24,7 +24,7 @@ pub(crate) fn table(steps: &[StepView], paint: Paint) -> String {
             adds.into(),
         ];
         cells.extend(routed.then(|| traffic(step)));
-        cells.extend([step.pause.as_str().into(), toned(tone, step.state.as_str())]);
+        cells.extend([step.pause.as_str().into(), toned(tone, step.state.name())]);
         cells
     };
     let rows: Vec<Vec<Cell>> = steps.iter().map(row).collect();

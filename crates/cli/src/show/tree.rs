@@ -6,14 +6,13 @@ use cluster::Front;
 use engine::front::statefulset_rollout::Phase;
 use jiff::Timestamp;
 use verbs::detail::rules::RulesView;
-use verbs::detail::statefulset_rollout::{StatefulsetRolloutView, counts};
+use verbs::detail::statefulset_rollout::StatefulsetRolloutView;
 use verbs::detail::workload::{BudgetView, PodView, RevisionView};
-use view::Summary;
 use view::age::age;
 use view::blocked::Blocked;
+use view::pod::PodHealth;
 use view::warning::Warning;
 
-use super::mark::{health, of_percent};
 use super::paint::{Paint, Tone};
 use super::table::{Cell, columns, pairs, toned};
 use super::{diagnosis, step_check};
@@ -34,7 +33,7 @@ pub(crate) fn tree(
 ) -> String {
     let trunk = view.statefulset.as_ref().map(|set| ("StatefulSet", set.as_str()));
     let all = &view.summary;
-    let (mark, tone) = unless_restarted(phase_mark(all), &view.revisions);
+    let (mark, tone) = unless_restarted(super::mark::of(all), &view.revisions);
     let root = Root {
         name: &all.name,
         state: toned(tone, format!("{mark} {}", all.phase)),
@@ -46,22 +45,13 @@ pub(crate) fn tree(
     format!("{}\n{branches}", header(view, paint, room, now))
 }
 
-/// Mark and tone of a StatefulsetRollout.
-pub(super) fn phase_mark(all: &PercentSummary) -> (&'static str, Tone) {
-    match health(of_percent(&all.phase), all.ready_replicas, all.replicas) {
-        _ if all.phase == Phase::Done && all.blocked.is_some() => ("✖", Tone::Bad),
-        (_, Tone::Good) if all.has_broken_pods => ("!", Tone::Busy),
-        mark => mark,
-    }
-}
-
 /// Takes a rollout's tick away while one of its Pods has not stayed ready since a restart.
 pub(super) fn unless_restarted(
     mark: (&'static str, Tone),
     revisions: &[RevisionView],
 ) -> (&'static str, Tone) {
     let mut pods = revisions.iter().flat_map(|revision| &revision.pods);
-    if mark.1 == Tone::Good && pods.any(|pod| pod.state == "Restarted") {
+    if mark.1 == Tone::Good && pods.any(|pod| pod.state == PodHealth::Restarted) {
         ("!", Tone::Busy)
     } else {
         mark
@@ -120,7 +110,7 @@ pub(crate) fn header(
     now: Timestamp,
 ) -> String {
     let all = &view.summary;
-    let (mark, tone) = unless_restarted(phase_mark(all), &view.revisions);
+    let (mark, tone) = unless_restarted(super::mark::of(all), &view.revisions);
     let state = if all.current {
         format!("{mark} {}", all.phase)
     } else {
@@ -129,19 +119,19 @@ pub(crate) fn header(
             all.phase, all.observed_generation, all.generation
         )
     };
-    let repeated = all.blocked.as_ref().is_some_and(|it| it.message == all.reason);
+    let repeated = all.blocked.as_ref().is_some_and(|it| it.message == all.message);
     let mut lines: Vec<(&str, Cell)> = vec![
         ("Name", all.name.as_str().into()),
         ("Namespace", all.namespace.as_str().into()),
         ("Phase", toned(tone, state)),
-        ("Reason", if repeated { "" } else { &all.reason }.into()),
+        ("Reason", if repeated { "" } else { &all.message }.into()),
         ("Percent", format!("{}%", all.percent).into()),
-        ("Group", all.group.as_ref().map(|it| it.words(&all.name)).unwrap_or_default().into()),
+        ("Group", all.group_words().unwrap_or_default().into()),
         ("Domain", all.domain.as_deref().unwrap_or_default().into()),
         step_check::line(all.check.as_ref(), Front::StatefulsetRollout, now),
-        ("Pods", counts(all).into()),
+        ("Pods", all.counts().into()),
         ("Versions", versions(&view.revisions).into()),
-        ("Identity", all.rollout_identity.as_str().into()),
+        ("Identity", all.rollout_id.as_str().into()),
         ("Leak guard", view.leak_guard.as_str().into()),
     ];
     for budget in &view.budgets {
@@ -234,7 +224,7 @@ fn select(pods: &[PodView], all: bool) -> (Vec<&PodView>, Vec<&PodView>) {
         return (shown, Vec::new());
     }
     shown.sort_by_key(|pod| {
-        (mark(pod).1 != Tone::Bad, pod.ready, pod.state == "Ready", !pod.leaked)
+        (mark(pod).1 != Tone::Bad, pod.ready, pod.state == PodHealth::Ready, !pod.leaked)
     });
     let folded = shown.split_off(SAMPLE);
     (shown, folded)
@@ -243,7 +233,7 @@ fn select(pods: &[PodView], all: bool) -> (Vec<&PodView>, Vec<&PodView>) {
 fn folded_row(pods: &[&PodView], bar: &str) -> Vec<Cell> {
     let mut states = BTreeMap::<&str, usize>::new();
     for pod in pods {
-        *states.entry(&pod.state).or_default() += 1;
+        *states.entry(pod.state.name()).or_default() += 1;
     }
     let states: Vec<String> =
         states.iter().map(|(state, count)| format!("{count} {state}")).collect();
@@ -283,12 +273,14 @@ pub(crate) fn info(pod: &PodView) -> Vec<String> {
 
 /// Mark and tone of a Pod.
 pub(crate) fn mark(pod: &PodView) -> (&'static str, Tone) {
-    match pod.state.as_str() {
-        "Ready" => ("✔", Tone::Good),
-        "Starting" | "NotReady" | "Pending" | "Terminating" => ("◌", Tone::Busy),
+    match pod.state {
+        PodHealth::Ready => ("✔", Tone::Good),
+        PodHealth::Starting | PodHealth::NotReady | PodHealth::Pending | PodHealth::Terminating => {
+            ("◌", Tone::Busy)
+        }
         // Normal for a moment, until a new Pod has registered.
-        "NotPassing" => ("!", Tone::Busy),
-        "Restarted" => ("!", Tone::Bad),
+        PodHealth::NotPassing => ("!", Tone::Busy),
+        PodHealth::Restarted => ("!", Tone::Bad),
         _ => ("✖", Tone::Bad),
     }
 }

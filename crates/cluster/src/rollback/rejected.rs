@@ -2,6 +2,7 @@
 
 use engine::rejection::Rejection;
 use resources::rejection::{ANNOTATION, Record};
+use resources::statefulset_rollout::pod_version;
 use serde_json::Value;
 
 use super::last_applied;
@@ -21,8 +22,9 @@ pub(crate) fn entry(
     rejected: &Value,
     restored: &Value,
 ) -> Option<(String, Value)> {
+    let restored_version = pod_version(restored).version;
     let [template, restored] = [rejected, restored].map(template_fingerprint);
-    let record = Record { rejected: rejection?.into(), template, restored };
+    let record = Record { rejected: rejection?.into(), template, restored, restored_version };
     (record.template != record.restored).then(|| (ANNOTATION.to_owned(), record.text().into()))
 }
 

@@ -81,18 +81,27 @@ impl Scheduling {
 }
 
 /// The warning for a DaemonSet's change that steps cannot hold. `old` and `new` are its Pod templates, and
-/// `nodes` are all Nodes, if they can be read.
-pub fn unheld_change(old: &Value, new: &Value, nodes: Option<Vec<&CachedNode>>) -> Option<String> {
+/// `nodes` are all Nodes, if they can be read. `accepted` says that a loss of Nodes is meant.
+pub fn unheld_change(
+    old: &Value,
+    new: &Value,
+    nodes: Option<Vec<&CachedNode>>,
+    accepted: bool,
+) -> Option<String> {
     let (old, new) = (Scheduling::of(old), Scheduling::of(new));
     if !new.reselects(&old) {
         return None;
     }
-    let fails =
-        format!("the release fails unless `sluice retry` or {ACCEPT_LOST_NODES} accepts that");
+    let then = match accepted {
+        true => format!("which {ACCEPT_LOST_NODES} accepts"),
+        false => format!(
+            "and the release fails unless `sluice retry` or {ACCEPT_LOST_NODES} accepts that"
+        ),
+    };
     let effect = match nodes {
-        None => format!("Nodes that no longer match lose their Pods at once, and {fails}"),
+        None => format!("Nodes that no longer match lose their Pods at once, {then}"),
         Some(nodes) => match new.loses(&old, nodes.iter().copied()) {
-            Some(lost) => format!("it loses {lost} at once, and {fails}"),
+            Some(lost) => format!("it loses {lost} at once, {then}"),
             None => {
                 "it loses no Node, but those that it gains get the new version at once".to_owned()
             }

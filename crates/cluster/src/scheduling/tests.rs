@@ -51,11 +51,11 @@ fn a_template_loses_the_nodes_that_it_no_longer_fits() {
 fn only_a_change_that_selects_other_nodes_is_warned_of() {
     let (old, nodes) = (template(&json!({})), nodes());
     let image = template(&json!({"containers": [{"image": "a:2"}], "nodeSelector": {}}));
-    assert_eq!(unheld_change(&old, &image, None), None);
+    assert_eq!(unheld_change(&old, &image, None, false), None);
     let narrow = template(&json!({"nodeSelector": {"arch": "amd64"}}));
-    let named = unheld_change(&old, &narrow, Some(nodes.iter().collect())).unwrap();
+    let named = unheld_change(&old, &narrow, Some(nodes.iter().collect()), false).unwrap();
     assert!(named.contains("loses 1 of its 3 Nodes (small)"), "{named}");
-    assert!(unheld_change(&old, &narrow, None).unwrap().contains("no longer match"));
+    assert!(unheld_change(&old, &narrow, None, false).unwrap().contains("no longer match"));
 }
 
 #[test]

@@ -5,6 +5,7 @@ use engine::checks::CheckStatus;
 use engine::reason::Reason;
 use jiff::Timestamp;
 use slack::{CheckLine, ReportState};
+use view::Summary;
 
 /// Fewer inconclusive looks in a row, such as a restart of Prometheus causes, are not worth an alert.
 const LASTING_LOOKS: u32 = 3;
@@ -15,8 +16,8 @@ pub(super) fn is_cause(reason: Option<Reason>) -> bool {
 }
 
 /// The state of a rollout whose checks need a person.
-pub(super) fn alert(check: Option<&CheckStatus>) -> Option<ReportState> {
-    let check = check?;
+pub(super) fn alert(summary: &Summary) -> Option<ReportState> {
+    let check = &summary.check.as_ref()?.status;
     if check.has_failed() {
         return Some(ReportState::CheckFailed);
     }

@@ -4,14 +4,17 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bedrock::ServiceKind;
+use engine::explain::PodFault;
 use engine::health::Probation;
 use engine::shell::quoted;
 use engine::world::{Pod, PodPhase, Restart};
+use view::grid::{Colour, GridCell};
+use view::pod::PodHealth;
 
 use super::reasons::ReasonScope;
 use super::{listed, narrow};
 use crate::live::{AnyRollout, WorkloadObjects};
-use crate::model::{Moment, PodCounts, PodDetail, PodGrid, ReasonCode, StateReason};
+use crate::model::{Moment, PodGrid, ReasonCode, StateReason};
 use crate::record::TargetRecord;
 
 /// How long a Pod may be late, starting or terminating, before it counts as trouble.
@@ -85,13 +88,13 @@ pub(super) fn broken(
     (narrow(faults.len()), describe(scope, live, &faults, None, now))
 }
 
-struct PodFault {
+struct PodTrouble {
     code: ReasonCode,
     since: Moment,
     words: String,
 }
 
-fn fault(pod: &Pod, patience: Patience, now: Moment) -> Option<PodFault> {
+fn fault(pod: &Pod, patience: Patience, now: Moment) -> Option<PodTrouble> {
     if let Some(since) = pod.deletion.map(Moment::from) {
         let words = match (pod.phase, pod.finalizers.as_slice()) {
             (PodPhase::Finished, []) => {
@@ -102,7 +105,7 @@ fn fault(pod: &Pod, patience: Patience, now: Moment) -> Option<PodFault> {
             }
             (_, finalizers) => format!("waiting for its finalizers ({})", finalizers.join(", ")),
         };
-        return (now.since(since) >= PATIENCE).then_some(PodFault {
+        return (now.since(since) >= PATIENCE).then_some(PodTrouble {
             code: ReasonCode::PodStuck,
             since,
             words,
@@ -120,26 +123,24 @@ fn fault(pod: &Pod, patience: Patience, now: Moment) -> Option<PodFault> {
                 code.unwrap_or_default(),
                 restart.at
             );
-            return Some(PodFault { code: ReasonCode::PodsCrash, since, words });
+            return Some(PodTrouble { code: ReasonCode::PodsCrash, since, words });
         }
         let late = pod.ready_since.is_none() && now.since(since) >= patience.start;
-        return late.then(|| PodFault {
+        return late.then(|| PodTrouble {
             code: ReasonCode::PodsNotReady,
             since,
             words: init_container(pod).unwrap_or_else(|| "not ready".to_owned()),
         });
     };
-    let code = match trouble.reason.as_str() {
-        "ErrImagePull" | "ImagePullBackOff" | "InvalidImageName" | "ErrImageNeverPull" => {
-            ReasonCode::ImageUnavailable
-        }
-        "CrashLoopBackOff" | "OOMKilled" | "Error" | "StartError" | "RunContainerError"
-        | "PostStartHookError" => ReasonCode::PodsCrash,
-        "Unschedulable" => ReasonCode::PodsUnschedulable,
-        _ => ReasonCode::PodsNotReady,
+    let code = match PodFault::of_reason(&trouble.reason) {
+        Some(PodFault::ImageUnavailable) => ReasonCode::ImageUnavailable,
+        Some(PodFault::Crashing) => ReasonCode::PodsCrash,
+        Some(PodFault::Unschedulable) => ReasonCode::PodsUnschedulable,
+        Some(PodFault::NotCreated) => ReasonCode::PodsNotCreated,
+        Some(PodFault::Misconfigured) | None => ReasonCode::PodsNotReady,
     };
     let words = if trouble.message.is_empty() { &trouble.reason } else { &trouble.message };
-    Some(PodFault { code, since, words: words.clone() })
+    Some(PodTrouble { code, since, words: words.clone() })
 }
 
 fn init_container(pod: &Pod) -> Option<String> {
@@ -165,13 +166,13 @@ pub(super) fn trouble(
 fn describe(
     scope: &ReasonScope,
     live: WorkloadObjects<'_>,
-    faults: &[(&Pod, PodFault)],
+    faults: &[(&Pod, PodTrouble)],
     reported: Option<&str>,
     now: Moment,
 ) -> Option<StateReason> {
     let clearest =
         faults.iter().min_by_key(|(_, it)| (it.code == ReasonCode::PodsNotReady, it.since));
-    let Some((pod, PodFault { code, since, words })) = clearest else {
+    let Some((pod, PodTrouble { code, since, words })) = clearest else {
         let failure = live.workload?.replica_failure.as_ref()?;
         return Some(scope.trouble(
             ReasonCode::PodsNotCreated,
@@ -224,7 +225,7 @@ pub fn grid(
     let mut grid = PodGrid { name, ..PodGrid::default() };
     let source = live.source().filter(|_| target.is_current());
     grid.first = source.map_or(0, |source| source.set.first_ordinal);
-    // The letters of Pods with and without the template that the cluster has now.
+    // The attempt whose template the cluster has now.
     let written = source.and_then(|source| {
         // Until an operator has seen the write, the status names the revision before it.
         if matches!(live.rollout, Some(AnyRollout::StatefulsetRollout(_)))
@@ -234,38 +235,26 @@ pub fn grid(
         }
         target.attempts.iter().find(|it| source.metadata.has_identity(&it.identity))
     });
-    let (updated, other) = match written {
-        None => ('o', 'o'),
-        Some(attempt) if attempt.rolling_back => ('o', 'n'),
-        Some(_) => ('n', 'o'),
-    };
+    let is_new = |is_updated: bool| written.is_some_and(|it| it.rolling_back != is_updated);
     if source.is_some() {
         let is_short = live.workload.and_then(|it| it.readiness.short_for(Duration::ZERO, now));
         if live.pods.is_some() && (target.outcome.is_none() || is_short.is_some()) {
-            fill(&mut grid, live, (updated, other), now);
+            fill(&mut grid, live, &is_new, now);
         } else if let Some(AnyRollout::StatefulsetRollout(rollout)) = live.rollout {
-            grid.pods = rollout
-                .letters
-                .chars()
-                .map(|letter| match letter {
-                    'n' => updated,
-                    'o' => other,
-                    letter => letter,
-                })
-                .collect();
+            for &colour in &rollout.colours {
+                let colour = match colour {
+                    Colour::New | Colour::Old => {
+                        Colour::of_ready(is_new(colour == Colour::New), false)
+                    }
+                    _ => colour,
+                };
+                grid.push(colour.into());
+            }
         }
     }
     if !nodes {
         grid.nodes.clear();
     }
-    let count = |letter| narrow(grid.pods.matches(letter).count());
-    grid.counts = PodCounts {
-        old: count('o'),
-        new: count('n'),
-        moving: count('m'),
-        broken: count('b'),
-        leaked: count('l'),
-    };
     if grid.pods.is_empty() {
         let moved = target.observed.updated;
         let rest = target.observed.replicas.saturating_sub(moved);
@@ -275,12 +264,7 @@ pub fn grid(
     grid
 }
 
-fn fill(
-    grid: &mut PodGrid,
-    live: WorkloadObjects<'_>,
-    (updated, other): (char, char),
-    now: Moment,
-) {
+fn fill(grid: &mut PodGrid, live: WorkloadObjects<'_>, is_new: &dyn Fn(bool) -> bool, now: Moment) {
     let slots: Vec<Option<&Pod>> = match live.kind {
         ServiceKind::Deployment => {
             let suffix =
@@ -296,43 +280,39 @@ fn fill(
         }
     };
     let patience = Patience::of(live);
-    for (index, pod) in (0..).zip(slots) {
-        let special = match pod {
-            Some(pod) => special_letter(pod, live, patience, now),
-            None => Some(('m', None, "not created yet".to_owned())),
-        };
-        let node = pod.and_then(|pod| pod.node.clone());
-        if let Some(node) = &node {
-            grid.nodes.entry(node.clone()).or_default().push(index);
-        }
-        grid.pods.push(match special {
-            Some((letter, since, message)) => {
-                grid.details.push(PodDetail { index, node, since, message });
-                letter
+    for pod in slots {
+        grid.push(match pod {
+            Some(pod) => cell(pod, is_new(live.is_updated(pod)), live, patience, now),
+            None => {
+                GridCell { message: Some("not created yet".to_owned()), ..Colour::Moving.into() }
             }
-            None if pod.is_some_and(|pod| live.is_updated(pod)) => updated,
-            None => other,
         });
     }
 }
 
-fn special_letter(
+fn cell(
     pod: &Pod,
+    is_new: bool,
     live: WorkloadObjects<'_>,
     patience: Patience,
     now: Moment,
-) -> Option<(char, Option<Moment>, String)> {
-    let created = Some(pod.created.into());
-    if let Some(fault) = fault(pod, patience, now) {
+) -> GridCell {
+    let (health, fault) = (PodHealth::of(pod, now.into()), fault(pod, patience, now));
+    let colour = Colour::of_ready(is_new, live.leaked().contains(&pod.name))
+        .with_health(&health, fault.is_some());
+    let created = Some(pod.created);
+    let (since, message) = match (fault, colour) {
         // An old Pod may have been fine for weeks after its creation.
-        Some(('b', live.is_updated(pod).then_some(fault.since), fault.words))
-    } else if pod.deletion.is_some() {
-        Some(('m', None, "terminating".to_owned()))
-    } else if pod.ready_since.is_none() {
-        Some(('m', created, init_container(pod).unwrap_or_else(|| "starting".to_owned())))
-    } else {
-        live.leaked()
-            .contains(&pod.name)
-            .then(|| ('l', created, "came back updated before its phase".to_owned()))
-    }
+        (Some(fault), _) => (live.is_updated(pod).then(|| fault.since.into()), Some(fault.words)),
+        (None, Colour::Broken) => (None, Some(health.to_string())),
+        (None, Colour::Moving) if health == PodHealth::Terminating => {
+            (None, Some("terminating".to_owned()))
+        }
+        (None, Colour::Moving) => {
+            (created, init_container(pod).or_else(|| Some("starting".to_owned())))
+        }
+        (None, Colour::Leaked) => (created, Some("came back updated before its phase".to_owned())),
+        (None, Colour::Old | Colour::New) => (None, None),
+    };
+    GridCell { colour, node: pod.node.clone(), message, since }
 }

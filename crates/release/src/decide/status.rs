@@ -1,7 +1,7 @@
 //! What the status of a rollout means for a release.
 
-use engine::front::rollout::{self, StepState};
-use engine::front::statefulset_rollout;
+use engine::front::rollout;
+use view::state::RolloutState;
 
 use super::reasons::ReasonScope;
 use super::{checks, pods};
@@ -11,8 +11,8 @@ use crate::live::{
 use crate::model::{Moment, ReasonCode, StateReason};
 use crate::record::ClusterReport;
 
-/// What either resource says, in common terms.
-struct Standing<'a> {
+/// How far a rollout is with its release's phase.
+struct PhaseProgress<'a> {
     /// The condition that holds it up, besides `Blocked`.
     problem: Option<&'a LiveCondition>,
     /// The operator has stopped for good.
@@ -22,40 +22,39 @@ struct Standing<'a> {
     reached: bool,
 }
 
-impl<'a> Standing<'a> {
-    fn by_percent(rollout: &'a LiveStatefulsetRollout) -> Self {
+impl<'a> PhaseProgress<'a> {
+    fn of_statefulset_rollout(rollout: &'a LiveStatefulsetRollout) -> Self {
         Self {
             problem: rollout.stopped.as_ref(),
-            failed: rollout.phase == Some(statefulset_rollout::Phase::Failed),
+            failed: rollout.common.state.has_failed(),
             overdue: false,
-            reached: rollout.phase == Some(statefulset_rollout::Phase::Done),
+            reached: matches!(
+                rollout.common.state,
+                RolloutState::Healthy | RolloutState::Approval(_)
+            ),
         }
     }
 
-    fn by_steps(
+    fn of_rollout(
         rollout: &'a LiveRollout,
         deployment: Option<&'a LiveWorkload>,
         wanted: Option<u8>,
     ) -> Self {
-        use rollout::Phase::{Disabled, Disabling, Healthy, Initial, Progressing, Terminating};
         // A Deployment that is new or rolling back is moved by its own controller.
         let unheld = deployment.filter(|it| it.metadata.is_current && !it.is_held);
         let stranded = rollout.common.stranded.as_ref().map_or(0, |it| it.count);
         let rolled_out = unheld.is_some_and(|it| it.is_rolled_out(stranded));
         // The Deployment's own deadline also runs for Pods that lack a Node.
-        let excused = stranded > 0 && (rolled_out || rollout.phase == Some(Progressing));
+        let excused =
+            stranded > 0 && (rolled_out || rollout.phase == Some(rollout::Phase::Progressing));
         let stalled = unheld.and_then(|it| it.stalled.as_ref()).filter(|_| !excused);
         let problem = rollout.stuck.as_ref().or(stalled);
         let far_enough =
             |wanted| rollout.common.percent.is_some_and(|it| (wanted..100).contains(&it));
-        let reached = match rollout.phase {
-            Some(Healthy) => rolled_out,
-            Some(Progressing) => {
-                rollout.step_state == Some(StepState::StepPaused)
-                    && wanted.is_none_or(far_enough)
-                    && !rollout.common.check.as_ref().is_some_and(|it| it.holds_step())
-            }
-            Some(Initial | Terminating | Disabling | Disabled) | None => false,
+        let reached = match rollout.common.state {
+            RolloutState::Healthy => rolled_out,
+            RolloutState::Approval(_) => wanted.is_none_or(far_enough),
+            _ => false,
         };
         Self { problem, failed: false, overdue: problem.is_some(), reached }
     }
@@ -69,9 +68,9 @@ pub(super) fn report(
     now: Moment,
 ) -> ClusterReport {
     let Some(rollout) = live.rollout else { return ClusterReport::Reached };
-    let Standing { problem, failed, overdue, reached } = match rollout {
-        AnyRollout::StatefulsetRollout(rollout) => Standing::by_percent(rollout),
-        AnyRollout::Rollout(rollout) => Standing::by_steps(rollout, live.workload, percent),
+    let PhaseProgress { problem, failed, overdue, reached } = match rollout {
+        AnyRollout::StatefulsetRollout(rollout) => PhaseProgress::of_statefulset_rollout(rollout),
+        AnyRollout::Rollout(rollout) => PhaseProgress::of_rollout(rollout, live.workload, percent),
     };
     // `Blocked` goes first: a Rollout that is blocked for long is also `Stuck`.
     let condition = rollout.common().blocked.as_ref().or(problem);

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use view::grid::{Colour, GridCell};
 
 use super::Moment;
 
@@ -28,6 +29,27 @@ pub struct PodGrid {
     /// The indexes on each node, if asked for.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub nodes: BTreeMap<String, Vec<u32>>,
+}
+
+impl PodGrid {
+    /// Adds the next Pod.
+    pub fn push(&mut self, GridCell { colour, node, message, since }: GridCell) {
+        let index = u32::try_from(self.pods.len()).unwrap_or(u32::MAX);
+        let (letter, count) = match colour {
+            Colour::Old => ('o', &mut self.counts.old),
+            Colour::New => ('n', &mut self.counts.new),
+            Colour::Moving => ('m', &mut self.counts.moving),
+            Colour::Broken => ('b', &mut self.counts.broken),
+            Colour::Leaked => ('l', &mut self.counts.leaked),
+        };
+        *count += 1;
+        self.pods.push(letter);
+        if let Some(node) = &node {
+            self.nodes.entry(node.clone()).or_default().push(index);
+        }
+        let since = since.map(Moment::from);
+        self.details.extend(message.map(|message| PodDetail { index, node, since, message }));
+    }
 }
 
 /// How many Pods have each letter.

@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use view::RolloutAction;
+use view::plan::StepProgress;
 
 use super::{CheckDefinition, CheckView, ErrorCode, Link, Moment, PodGrid, RolloutRow};
 
@@ -29,6 +30,9 @@ pub struct RolloutDetail {
     pub cause: Option<String>,
     /// Problems that the activity does not show, such as a silent operator.
     pub warnings: Vec<String>,
+    /// For the page: whether Pods are down because of Nodes.
+    #[serde(skip)]
+    pub has_stranded_pods: bool,
     /// What others did to the workload.
     pub notes: Vec<String>,
     /// What `sluice get` has under Next, the recommended one first.
@@ -84,7 +88,8 @@ pub struct RolloutStep {
     pub pause: String,
     /// `done`, `updating`, `waits for checks`, `failed its checks`, `waits for approval`, `pauses`,
     /// `approved` or `paused`. Empty for a step to come, and outside a release.
-    pub state: String,
+    #[schemars(with = "String")]
+    pub state: StepProgress,
 }
 
 /// One revision of a workload.
@@ -156,4 +161,7 @@ pub struct RolloutOutcome {
     /// Why it may not take effect.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
+    /// For the page: whether Pods are down because of Nodes.
+    #[serde(skip)]
+    pub has_stranded_pods: bool,
 }

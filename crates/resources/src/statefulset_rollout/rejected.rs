@@ -46,7 +46,7 @@ impl StatefulsetRollout {
         if text == RETRY {
             return Some(Annotation::Retry);
         }
-        let Record { rejected, template, restored } = Record::parse(text)?;
+        let Record { rejected, template, restored, .. } = Record::parse(text)?;
         Some(Annotation::Record(Rejected { rejection: (&rejected).into(), template, restored }))
     }
 }
@@ -54,6 +54,7 @@ impl StatefulsetRollout {
 impl From<&Rejected> for Record {
     fn from(record: &Rejected) -> Self {
         let Rejected { rejection, template, restored } = record.clone();
-        Self { rejected: (&rejection).into(), template, restored }
+        // Its status has the version.
+        Self { rejected: (&rejection).into(), template, restored, restored_version: String::new() }
     }
 }

@@ -7,14 +7,15 @@ use release::model::{
 };
 use verbs::change::offer::{Offer, offers};
 use verbs::detail::AnyView;
-use verbs::diagnosis::Diagnosis;
+use verbs::diagnosis::{Diagnosis, Note};
 use verbs::history::{self, RevisionEntry};
 use verbs::name::RolloutName;
 use verbs::permission::Permission;
 use verbs::shown::ShownRollout;
 use verbs::{Session, VerbError};
 use view::plan::StepView;
-use view::{Activity, RolloutAction, Summary};
+use view::state::RolloutState;
+use view::{Activity, RolloutAction};
 
 use super::grid::grid;
 use super::{refusal, sentence};
@@ -34,6 +35,7 @@ pub(super) struct Description {
     steps: Vec<RolloutStep>,
     check: Option<CheckView>,
     check_is_over: bool,
+    has_stranded_pods: bool,
     check_definitions: Vec<CheckDefinition>,
     pods: PodGrid,
     history: Vec<RolloutRevision>,
@@ -49,23 +51,15 @@ pub(super) async fn describe(
     name: &RolloutName,
 ) -> Result<Description, VerbError> {
     let mut seen = ShownRollout::read(session, name).await?;
-    let (view, listed) = (seen.view(session).await, seen.listed());
-    let (summary, workload) = (RowSummary::of(&listed), seen.facts.workload());
-    let (steps, revisions, percent) = match &view {
-        AnyView::StatefulsetRollout(it) => {
-            let steps = vec![only_step(&it.summary, listed.activity)];
-            (steps, it.revisions.as_slice(), Some(it.summary.percent))
-        }
-        AnyView::Rollout(it) => {
-            (it.steps.iter().map(step).collect(), it.revisions.as_slice(), None)
-        }
+    let (view, all) = (seen.view(session).await, seen.summary());
+    let (summary, workload) = (RowSummary::of(&all), seen.facts.workload());
+    let (revisions, percent) = match &view {
+        AnyView::StatefulsetRollout(it) => (it.revisions.as_slice(), Some(all.percent)),
+        AnyView::Rollout(it) => (it.revisions.as_slice(), None),
         AnyView::BatchRelease(_) => Default::default(),
     };
-    let (style, traffic) = match &view {
-        AnyView::Rollout(it) => (it.summary.style, it.summary.traffic.as_deref()),
-        AnyView::StatefulsetRollout(_) | AnyView::BatchRelease(_) => (None, None),
-    };
-    let is_troubled = matches!(summary.activity, Activity::Stuck | Activity::Unready);
+    let is_troubled = summary.activity.is_trouble();
+    let is_rejected = all.state == RolloutState::Rejected;
     let stable = seen.facts.stable();
     let history =
         workload.map(|it| history::revisions(&seen.found, it, stable)).unwrap_or_default();
@@ -80,8 +74,8 @@ pub(super) async fn describe(
     });
     offers
         .extend(lack.clone().filter(|_| summary.activity != Activity::Idle).map(unknown_rollback));
-    let warnings = listed.summary.warnings().iter().map(|it| sentence(&it.sentence(session.now())));
-    let check = listed.summary.check().map(|it| &it.status);
+    let warnings = all.warnings.iter().map(|it| sentence(&it.sentence(session.now())));
+    let check = all.check.as_ref().map(|it| &it.status);
     let mut lacks = Vec::from_iter(lack);
     let asked = if check.is_some() { seen.checks(session).await } else { Ok(Vec::new()) };
     let asked = asked.unwrap_or_else(|error| {
@@ -95,18 +89,24 @@ pub(super) async fn describe(
             ..CheckView::new(it, percent.and(u8::try_from(it.watch.step).ok()))
         }),
         check_is_over: check.is_some_and(|it| !it.is_open()),
-        from: history.iter().find(|it| it.stable && !it.update).map(|it| it.version.clone()),
-        style,
-        traffic: traffic.map(ToString::to_string),
-        group: listed.summary.group_words(),
+        from: history
+            .iter()
+            .find(|it| it.stable && !it.update && !is_rejected)
+            .map(|it| it.version.clone()),
+        style: all.style,
+        traffic: all.traffic.as_ref().map(ToString::to_string),
+        has_stranded_pods: all.stranded.is_some(),
+        group: all.group_words(),
         diagnosis: view.diagnosis().clone(),
         warnings: warnings.collect(),
-        pods: workload.map(|it| grid(&it.name, revisions, is_troubled)).unwrap_or_default(),
+        pods: workload
+            .map(|it| grid(&it.name, revisions, is_troubled, is_rejected))
+            .unwrap_or_default(),
         history: history.into_iter().map(revision).collect(),
         pod_command: session.commands.kubectl(&session.namespace, &["describe", "pod"]),
         lacks,
         summary,
-        steps,
+        steps: all.plan.iter().map(step).collect(),
         offers,
         needs,
     })
@@ -118,6 +118,9 @@ impl Description {
         let Diagnosis { cause, notes, next } = self.diagnosis.clone();
         let remedies =
             next.into_iter().map(|it| RolloutRemedy { why: it.why, command: it.command });
+        // That note would name the release to callers who may not see it.
+        let is_shown = |it: &&Note| row.release.is_none() || !matches!(it, Note::Launched { .. });
+        let notes = notes.iter().filter(is_shown).map(Note::to_string).collect();
         RolloutDetail {
             row,
             from: self.from.clone(),
@@ -131,6 +134,7 @@ impl Description {
             steps: self.steps.clone(),
             check: self.check.clone(),
             check_is_over: self.check_is_over,
+            has_stranded_pods: self.has_stranded_pods,
             check_definitions: self.check_definitions.clone(),
             pods: self.pods.clone(),
             history: self.history.clone(),
@@ -146,28 +150,6 @@ impl Description {
 fn step(step: &StepView) -> RolloutStep {
     let StepView { step, replicas, pods, traffic, pause, state, .. } = step.clone();
     RolloutStep { step, replicas, pods, traffic: traffic.map(|it| it.to_string()), pause, state }
-}
-
-fn only_step(summary: &PercentSummary, activity: Activity) -> RolloutStep {
-    let check = summary.check.as_ref();
-    let is_watched =
-        check.is_some_and(|it| it.holds_step() && it.status.watch.reached_at.is_some());
-    let state = match activity {
-        _ if check.is_some_and(|it| it.status.has_failed()) => "failed its checks",
-        Activity::Moving | Activity::Stuck if is_watched => "waits for checks",
-        Activity::Approval => "waits for approval",
-        Activity::Paused => "paused",
-        Activity::Moving | Activity::Stuck => "updating",
-        Activity::Unready | Activity::Idle => "done",
-    };
-    RolloutStep {
-        step: 1,
-        replicas: format!("{}%", summary.percent),
-        pods: u32::try_from(summary.target_replicas).ok(),
-        traffic: None,
-        pause: if summary.percent < 100 { "approval" } else { "none" }.to_owned(),
-        state: state.to_owned(),
-    }
 }
 
 fn revision(entry: RevisionEntry) -> RolloutRevision {

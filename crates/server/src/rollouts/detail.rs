@@ -72,9 +72,7 @@ impl Rollouts {
         };
         let permissions = &caller.permissions;
         if detail.row.release.is_some() {
-            // They lead around the release, and one names it to callers who may not see it.
-            let url = entry.rollout.launch.as_ref().map(|it| it.url.as_str());
-            detail.notes.retain(|note| url.is_none_or(|url| !note.contains(url)));
+            // They lead around the release.
             (detail.offers, detail.remedies) = (Vec::new(), Vec::new());
         } else if let Err(refusal) = permissions.may_change_rollouts(&key.namespace) {
             for offer in &mut detail.offers {
@@ -164,6 +162,7 @@ impl Rollouts {
             steps: Vec::new(),
             check: None,
             check_is_over: false,
+            has_stranded_pods: false,
             check_definitions: Vec::new(),
             pods: PodGrid::default(),
             history: Vec::new(),

@@ -112,8 +112,9 @@ pub(super) fn of_statefulset_rollout(
     }
     if facts.current() == Some(to) {
         // A release may have ended without its stranded Pods.
-        let stranded =
-            found.stranded().filter(|_| PercentSummary::of(&facts.rollout).phase == Phase::Done);
+        let stranded = found
+            .stranded()
+            .filter(|_| Summary::of_statefulset_rollout(&facts.rollout).phase == Phase::Done);
         let is_left = |pod| stranded.as_ref().is_some_and(|it| it.includes(pod, workload.read_at));
         if workload.pods.iter().all(|pod| pod.revision == to.hash || is_left(pod)) {
             return no_release(

@@ -7,7 +7,6 @@ use engine::reason::Reason;
 use resources::progress::{BatchReleaseProgress, Reported, RolloutProgress, Share};
 use resources::rollout::{BatchRelease, Rollout};
 use serde_json::json;
-use view::Summary;
 use view::check::CheckView;
 use view::plan::plan;
 use view::state::{RolloutState, held};
@@ -192,10 +191,10 @@ pub(super) async fn unless_idle(
 ) -> Result<Edit, VerbError> {
     let Observation { verdict, summary, .. } =
         Observation::at(session, found, &[Goal::Done]).await?;
-    if let RolloutSummary::Rollout(all) = summary
-        && all.current
-        && all.state == RolloutState::Healthy
-        && let Some(blocked) = all.blocked
+    if summary.front == Front::Rollout
+        && summary.current
+        && summary.state == RolloutState::Healthy
+        && let Some(blocked) = summary.blocked
     {
         return Ok(Edit::none(format!("has nothing to approve, but is blocked: {blocked}")));
     }

@@ -28,7 +28,7 @@ pub(super) async fn warning(session: &Session, found: &FoundRollout, step: u32) 
         return None;
     }
     let workload = workload(session, &found.namespace, &rollout.spec.workload_ref).await.ok()??;
-    let all = StepsSummary::of(&rollout, Some(&workload), None);
+    let all = Summary::of_rollout(&rollout, Some(&workload), None);
     let replicas = all.replicas;
     let old = u32::try_from(all.ready_replicas - all.updated_ready_replicas).unwrap_or(0);
     let kept =

@@ -26,12 +26,11 @@ use std::time::Duration;
 use engine::quantity::Percent;
 use serde::Serialize;
 use serde_json::{Value, json};
-use view::warning::PODS_STRANDED;
-use view::warning::Warning;
+use view::warning::{PODS_STRANDED, Warning};
 
 use crate::find::{FoundRollout, find};
 use crate::name::RolloutName;
-use crate::operator::{operator_silence, stranded_of};
+use crate::operator::operator_silence;
 use crate::patch::PatchRequest;
 use crate::{Session, VerbError};
 

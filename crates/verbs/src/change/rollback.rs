@@ -4,8 +4,7 @@ use engine::front::rollout::Phase;
 use resources::progress::RolloutProgress;
 use resources::rollout::names::ROLLBACK_IN_BATCH;
 
-use crate::facts::revision::Revision;
-use crate::facts::revision::describe;
+use crate::facts::revision::{Revision, describe};
 use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;
 use crate::{RefusalReason, VerbError};

@@ -1,102 +1,25 @@
-//! Serializable views of rollouts. They are what `-o json` prints, so their field names are an interface.
+//! A rollout in full, as `sluice get` shows it: its summary with revisions, Pods, budgets and a diagnosis.
 //!
-//! A summary needs only the rollout and its workload. A view adds revisions, Pods and budgets.
+//! `-o json` prints these views, so their field names are an interface.
 
-pub mod age;
-pub mod batch;
-pub mod check;
-pub mod percent;
-pub mod plan;
+pub mod batch_release;
+pub mod rollout;
 pub mod rules;
-pub mod steps;
-pub mod traffic;
+pub mod statefulset_rollout;
 pub mod workload;
 
-use std::fmt;
-
 use cluster::Front;
-use engine::Named;
-use engine::reason::Reason;
-use engine::rejection::Rejection;
-use resources::progress::{Condition, Reported};
 use resources::rollout::BatchRelease;
-use serde::{Serialize, Serializer};
-use view::warning::Warning;
+use serde::Serialize;
 
-use self::batch::BatchSummary;
-use self::check::CheckView;
-use self::percent::{PercentSummary, StatefulsetRolloutView};
-use self::steps::{RolloutView, StepsSummary};
+use self::batch_release::BatchReleaseView;
+use self::rollout::RolloutView;
+use self::statefulset_rollout::StatefulsetRolloutView;
 use crate::facts::StatefulsetRolloutFacts;
 use crate::facts::rollout::RolloutFacts;
 use crate::find::FoundRollout;
 use crate::read::decoded;
 use crate::{Session, VerbError, caveat, diagnosis};
-
-/// The summary of a rollout of any resource.
-#[derive(Clone, Debug, PartialEq, Serialize)]
-#[serde(untagged)]
-pub enum RolloutSummary {
-    StatefulsetRollout(PercentSummary),
-    Rollout(StepsSummary),
-    BatchRelease(BatchSummary),
-}
-
-impl RolloutSummary {
-    /// Problems that the phase does not show.
-    pub fn warnings(&self) -> &[Warning] {
-        match self {
-            Self::StatefulsetRollout(it) => &it.warnings,
-            Self::Rollout(it) => &it.warnings,
-            Self::BatchRelease(it) => &it.warnings,
-        }
-    }
-
-    /// The version of its Pod template. A BatchRelease does not say.
-    pub fn version(&self) -> &str {
-        match self {
-            Self::StatefulsetRollout(it) => &it.version,
-            Self::Rollout(it) => &it.version,
-            Self::BatchRelease(_) => "",
-        }
-    }
-
-    /// `25%`, `step 2/3` or the like.
-    pub fn progress(&self) -> String {
-        match self {
-            Self::StatefulsetRollout(it) => format!("{}%", it.percent),
-            Self::Rollout(it) => it.progress(),
-            Self::BatchRelease(it) => format!("batch {}/{}", it.batch, it.plan.len()),
-        }
-    }
-
-    /// Its group and whose turn it is there.
-    pub fn group_words(&self) -> Option<String> {
-        match self {
-            Self::StatefulsetRollout(it) => Some(it.group.as_ref()?.words(&it.name)),
-            Self::Rollout(it) => Some(it.group.as_ref()?.words(&it.name)),
-            Self::BatchRelease(_) => None,
-        }
-    }
-
-    /// The checks of the current or last step.
-    pub fn check(&self) -> Option<&CheckView> {
-        match self {
-            Self::StatefulsetRollout(it) => it.check.as_ref(),
-            Self::Rollout(it) => it.check.as_ref(),
-            Self::BatchRelease(_) => None,
-        }
-    }
-
-    pub(crate) fn with_warnings(mut self, more: impl IntoIterator<Item = Warning>) -> Self {
-        match &mut self {
-            Self::StatefulsetRollout(it) => it.warnings.extend(more),
-            Self::Rollout(it) => it.warnings.extend(more),
-            Self::BatchRelease(it) => it.warnings.extend(more),
-        }
-        self
-    }
-}
 
 /// The full view of a rollout of any resource.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -104,7 +27,7 @@ impl RolloutSummary {
 pub enum AnyView {
     StatefulsetRollout(Box<StatefulsetRolloutView>),
     Rollout(Box<RolloutView>),
-    BatchRelease(Box<BatchSummary>),
+    BatchRelease(Box<BatchReleaseView>),
 }
 
 impl AnyView {
@@ -114,13 +37,13 @@ impl AnyView {
         Ok(match found.front {
             Front::StatefulsetRollout => {
                 let mut facts = StatefulsetRolloutFacts::fetch(session, raw).await?;
-                let mut view = diagnosis::statefulset_rollout(session, found, &mut facts).await;
+                let mut view = StatefulsetRolloutView::diagnosed(session, found, &mut facts).await;
                 view.summary.warnings.extend(caveat::of_statefulset_rollout(session, &facts).await);
                 Self::StatefulsetRollout(Box::new(view))
             }
             Front::Rollout => {
                 let mut facts = RolloutFacts::fetch(session, raw).await?;
-                let mut view = diagnosis::rollout(session, found, &mut facts).await;
+                let mut view = RolloutView::diagnosed(session, found, &mut facts).await;
                 view.summary.warnings.extend(caveat::of_rollout(session, &facts).await);
                 Self::Rollout(Box::new(view))
             }
@@ -129,12 +52,7 @@ impl AnyView {
                 let reference = release.spec.workload_ref.clone().unwrap_or_default();
                 let workload = crate::find::workload(session, &found.namespace, &reference).await?;
                 Self::BatchRelease(Box::new(
-                    diagnosis::batch_release(
-                        session,
-                        found,
-                        BatchSummary::of(&release, workload.as_ref()),
-                    )
-                    .await,
+                    BatchReleaseView::diagnosed(session, found, &release, workload.as_ref()).await,
                 ))
             }
         })
@@ -148,14 +66,4 @@ impl AnyView {
             Self::BatchRelease(it) => &it.diagnosis,
         }
     }
-}
-
-/// The end of a rollout's counts.
-fn stranded(pods: Option<u32>) -> String {
-    pods.map(|it| format!(", {it} down because of Nodes")).unwrap_or_default()
-}
-
-/// A generation that a status does not speak of.
-pub fn generations(generation: i64, observed: i64) -> String {
-    format!("generation {generation} (last seen: {observed})")
 }

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use cluster::cached::CachedBudget;
 use engine::health::Probation;
-use engine::world::{Pod, PodPhase};
+use engine::world::Pod;
 use jiff::Timestamp;
 use serde::Serialize;
+use view::pod::PodHealth;
 
 use crate::facts::revision::Revision;
 use crate::facts::workload::WorkloadFacts;
@@ -46,9 +47,7 @@ pub struct PodView {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
     pub ready: bool,
-    /// `Ready`, `Starting`, `Pending`, `Terminating`, `NodeDown`, `NotPassing` (in Consul), `Restarted` (and ready for
-    /// less than a minute since), or what keeps it from coming up.
-    pub state: String,
+    pub state: PodHealth,
     /// The message that goes with the trouble.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub message: String,
@@ -140,24 +139,13 @@ pub(super) fn revisions(
 fn pod(pod: &Pod, leaked: bool, batch: Option<u32>, now: Timestamp) -> PodView {
     let ready = pod.ready_since.is_some() && pod.deletion.is_none();
     let recovering = Probation::is_recovering(pod, now);
-    let trouble = pod.trouble.as_ref();
-    let state = match (pod.deletion.is_some(), trouble, pod.phase) {
-        (true, _, _) => "Terminating",
-        (false, Some(trouble), _) => trouble.reason.as_str(),
-        _ if !ready && pod.node_state.is_down() => "NodeDown",
-        _ if recovering => "Restarted",
-        _ if ready => "Ready",
-        (false, None, PodPhase::Running) if pod.warning.is_some() => "NotReady",
-        (false, None, PodPhase::Pending) => "Pending",
-        (false, None, PodPhase::Running) => "Starting",
-        (false, None, PodPhase::Finished) => "Finished",
-    };
+
     PodView {
         name: pod.name.clone(),
         uid: pod.uid.0.clone(),
         node: pod.node.clone(),
         ready,
-        state: state.to_owned(),
+        state: PodHealth::of(pod, now),
         message: message(pod, recovering),
         restarts: pod.restart.as_ref().map(|restart| restart.count).filter(|count| *count > 0),
         leaked,

@@ -10,11 +10,10 @@ use view::check::CheckView;
 use view::state::RolloutState;
 
 use super::next::NextSteps;
-use crate::detail;
 
 impl NextSteps<'_> {
     /// The ways out of a block by Services or routes. `object` is the Rollout for kubectl.
-    pub(super) fn traffic(&mut self, object: &str, rollout: &Rollout, all: &StepsSummary) {
+    pub(super) fn traffic(&mut self, object: &str, rollout: &Rollout, all: &Summary) {
         let blocked = all.blocked.as_ref().and_then(Blocked::known_reason);
         if let Some((reason, targets)) = blocked.zip(targets(rollout)) {
             self.look_into(reason, &targets);
@@ -28,7 +27,7 @@ impl NextSteps<'_> {
     }
 
     /// Where to read more about a divergence and each warning.
-    pub(super) fn traffic_warnings(&mut self, rollout: &Rollout, all: &StepsSummary) {
+    pub(super) fn traffic_warnings(&mut self, rollout: &Rollout, all: &Summary) {
         let Some(targets) = targets(rollout) else { return };
         for reason in all.warnings.iter().filter_map(|it| Reason::of(&it.reason)) {
             self.look_into(reason, &targets);
@@ -36,7 +35,7 @@ impl NextSteps<'_> {
     }
 
     /// The jump to the next step without routing, if the stable Pods cannot take their share.
-    pub(super) fn leave_routing(&mut self, rollout: &Rollout, all: &StepsSummary) {
+    pub(super) fn leave_routing(&mut self, rollout: &Rollout, all: &Summary) {
         let blocked = all.blocked.as_ref().and_then(Blocked::known_reason);
         if self.operator_down
             || !matches!(blocked, Some(Reason::StableDown | Reason::TooFewStablePods))

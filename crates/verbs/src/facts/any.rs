@@ -5,12 +5,10 @@ use cluster::Front;
 use super::StatefulsetRolloutFacts;
 use super::revision::Revision;
 use super::workload::WorkloadFacts;
-use crate::RefusalReason;
-use crate::read::decoded;
-
 use crate::facts::rollout::RolloutFacts;
 use crate::find::FoundRollout;
-use crate::{Session, VerbError};
+use crate::read::decoded;
+use crate::{RefusalReason, Session, VerbError};
 
 /// A rollout with what is around it.
 pub enum AnyFacts {

@@ -11,12 +11,10 @@ pub mod workload;
 use engine::history::ReleaseHistory;
 use engine::rejection::Rejection;
 use resources::statefulset_rollout::StatefulsetRollout;
-use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use self::revision::Revision;
 use self::workload::WorkloadFacts;
-use crate::error::{Failed, Missing};
 use crate::read::decoded;
 use crate::{Session, VerbError};
 

@@ -6,8 +6,8 @@ use engine::history::ReleaseHistory;
 use engine::reason::Reason;
 use engine::rejection::Rejection;
 use resources::progress::RolloutProgress;
+use resources::rollout::Rollout;
 use resources::rollout::names::STABLE_REVISION;
-use resources::rollout::{PlanError, Rollout, StepPlan};
 use serde_json::Value;
 use view::kind;
 

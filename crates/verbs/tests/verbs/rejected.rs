@@ -11,8 +11,10 @@ use verbs::history::history;
 use verbs::name::object;
 use verbs::observe::Observation;
 use verbs::shown::ShownRollout;
+use view::state::RolloutState;
 use view::wait::{Goal, WaitState, percent};
-use view::{Activity, RolloutAction};
+use view::workload::essentials;
+use view::{Activity, RolloutAction, Summary};
 
 const TESTER: &str =
     "/apis/bedrock.operator.slack.com/v1/namespaces/default/statefulsetrollouts/tester";
@@ -34,6 +36,7 @@ fn held_objects(version: &str) -> (Value, Value) {
     let (mut rollout, mut deployment) = (web::healthy("False"), web::deployment(version));
     let mut record = rejected("6f9c", true);
     rollout["status"]["rejected"] = record.clone();
+    record["restoredVersion"] = json!("v1");
     for (field, version) in [("template", "v2"), ("restored", "v1")] {
         record[field] = json!(template_fingerprint(&web::deployment(version)["spec"]["template"]));
     }
@@ -127,7 +130,7 @@ async fn every_view_shows_the_hold_and_offers_only_a_retry() {
     for (api, name) in [by_percent(true), by_steps("v2")] {
         let session = api.session();
         let mut seen = ShownRollout::read(&session, &object(name).unwrap()).await.unwrap();
-        assert_eq!(seen.listed().activity, Activity::Stuck);
+        assert_eq!(seen.summary().activity(), Activity::Stuck);
         assert_eq!(
             Vec::from_iter(offers(&seen).iter().map(|it| it.action)),
             [RolloutAction::Retry]
@@ -161,4 +164,30 @@ async fn a_wait_after_a_retry_does_not_fail_on_the_old_status() {
     let seen = ShownRollout::read(&session, &object("web").unwrap()).await.unwrap();
     let verdict = Observation::at(&session, &seen.found, &[Goal::Done]).await.unwrap().verdict;
     assert!(matches!(verdict, WaitState::Waiting(_)), "{verdict:?}");
+}
+
+#[test]
+fn a_list_shows_what_runs_while_a_revision_is_held() {
+    let mut rollout = fakeapi::rollout();
+    rollout["status"] = json!({
+        "phase": "RolloutFailed", "observedGeneration": 3, "rolloutIdentity": "two",
+        "replicas": 3, "targetReplicas": 3, "updatedReplicas": 3, "readyReplicas": 3,
+        "buildMetadata": {"version": "v1"}, "rejected": rejected("tester-bbb", true),
+        "conditions": [{"type": "Progressing", "status": "False", "reason": "RevisionRejected"}],
+    });
+    let mut all = vec![Summary::of_statefulset_rollout(&serde_json::from_value(rollout).unwrap())];
+    for (stored, updated) in [("v2", 0), ("v1", 5)] {
+        let (rollout, mut deployment) = held_objects(stored);
+        deployment["status"]["observedGeneration"] = json!(99);
+        deployment["status"]["updatedReplicas"] = json!(updated);
+        let rollout = serde_json::from_value(rollout).unwrap();
+        // The server's list keeps only the essentials.
+        for workload in [essentials(&deployment), deployment] {
+            all.push(Summary::of_rollout(&rollout, Some(&workload), None));
+        }
+    }
+    for it in all {
+        assert_eq!((&*it.version, it.updated_replicas, it.target_replicas), ("v1", 0, 0), "{it:?}");
+        assert_eq!((it.activity(), it.state), (Activity::Stuck, RolloutState::Rejected));
+    }
 }

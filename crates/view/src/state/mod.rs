@@ -1,17 +1,16 @@
-//! Reduces a Rollout's phase, conditions and step to one state.
+//! Reduces the status of any resource to one state.
+
+mod rollout;
+mod statefulset_rollout;
+
+use jiff::Timestamp;
+use resources::rollout::Rollout;
 
 use crate::blocked::Blocked;
-use crate::plan::plan;
-use crate::rejected::has_ended;
-use crate::workload::is_marked;
-use cluster::workload::hand_back::is_aborted;
-use engine::front::rollout::{ConditionKind, Phase, Reason, StepState};
-use jiff::{SignedDuration, Timestamp};
-use resources::progress::{Condition, RolloutProgress};
-use resources::rollout::{Rollout, StepPause};
-use serde_json::Value;
 
-/// The state of a Rollout. Numbers are steps, from 1.
+pub use rollout::{held, kept_after_rollback};
+
+/// The state of a rollout. Numbers are steps from 1, or a StatefulsetRollout's percentage.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RolloutState {
     /// The operator has not reconciled it yet.
@@ -46,6 +45,10 @@ pub enum RolloutState {
     Ending,
     /// Back to the stable revision.
     RollingBack,
+    /// A StatefulsetRollout is back at it, and stays failed.
+    RolledBack,
+    /// A StatefulsetRollout has given up, or a BatchRelease is past its deadline.
+    Failed,
     /// Deleted, or disabled, and the workload is not handed back yet.
     Leaving,
     /// Disabled.
@@ -66,33 +69,9 @@ pub enum AfterChecks {
 }
 
 impl RolloutState {
-    /// The state of a Rollout with this workload.
-    pub fn of(rollout: &Rollout, workload: Option<&Value>) -> Self {
-        let status = RolloutProgress::of(rollout);
-        if let Some(blocked) = status.blocked().filter(|it| !is_of_release(it)) {
-            return Self::Blocked(blocked.into());
-        }
-        let holds = status.rejected.as_ref().is_some_and(|it| it.held);
-        match status.known_phase() {
-            None => Self::Unseen,
-            Some(Phase::Healthy) if holds && workload.is_some_and(has_ended) => Self::Held,
-            Some(Phase::Healthy) if holds => Self::Rejected,
-            Some(Phase::Initial) => Self::NoWorkload,
-            // The status is stale after an abort without the operator.
-            Some(Phase::Healthy | Phase::Progressing) if workload.is_some_and(is_aborted) => {
-                Self::RollingBack
-            }
-            Some(Phase::Healthy) if workload.is_some_and(is_marked) => Self::Held,
-            Some(Phase::Healthy) => Self::Healthy,
-            Some(Phase::Terminating | Phase::Disabling) => Self::Leaving,
-            Some(Phase::Disabled) => Self::Disabled,
-            Some(Phase::Progressing)
-                if status.conditions.get(ConditionKind::WorkloadFound).is_some() =>
-            {
-                Self::NoWorkload
-            }
-            Some(Phase::Progressing) => progressing(rollout, &status),
-        }
+    /// Whether the operator has stopped until a person decides.
+    pub fn has_failed(&self) -> bool {
+        matches!(self, Self::Failed | Self::CheckFailed(_) | Self::RolledBack | Self::Rejected)
     }
 
     /// Whether there is a release to pause or abort.
@@ -146,6 +125,8 @@ impl RolloutState {
             Self::Paused(step) => format!("a resume: it is paused at step {step}"),
             Self::Ending => "the workload to be handed back".to_owned(),
             Self::RollingBack => "the Pods to be back at the stable revision".to_owned(),
+            Self::RolledBack => "a retry or its next change: it was rolled back".to_owned(),
+            Self::Failed => "a retry or a rollback: it has failed".to_owned(),
             Self::Leaving => {
                 "the workload to be handed back: its release was ended early".to_owned()
             }
@@ -153,7 +134,7 @@ impl RolloutState {
         }
     }
 
-    /// The user's next step as far as the state tells it; [`crate::diagnosis`] knows more. `name` is the
+    /// The user's next step as far as the state tells it; a diagnosis knows more. `name` is the
     /// rollout as command arguments.
     pub fn remedy(&self, name: &str) -> Option<String> {
         match self {
@@ -170,67 +151,4 @@ impl RolloutState {
             _ => None,
         }
     }
-}
-
-/// The condition Blocked, if it is about the Pods of the current step.
-pub fn held(status: &RolloutProgress) -> Option<&Condition<ConditionKind>> {
-    status.blocked().filter(|it| is_of_release(it))
-}
-
-fn is_of_release(blocked: &Condition<ConditionKind>) -> bool {
-    blocked.known_reason().is_some_and(Reason::blocks)
-}
-
-fn progressing(rollout: &Rollout, status: &RolloutProgress) -> RolloutState {
-    let Some(canary) = &status.canary else { return RolloutState::Beginning };
-    let step = canary.step.unwrap_or(0);
-    match status.stage() {
-        Some(Reason::Initializing) => return RolloutState::Beginning,
-        Some(Reason::Finalising | Reason::Completed) => return RolloutState::Ending,
-        Some(Reason::Cancelling) => return RolloutState::RollingBack,
-        _ if rollout.spec.strategy.paused == Some(true) => return RolloutState::Paused(step),
-        _ => {}
-    }
-    let pause = || {
-        let index = usize::try_from(step - 1).ok()?;
-        plan(rollout).ok()?.steps.get(index).map(|step| step.pause)
-    };
-    let is_checking = status.check.as_ref().is_some_and(|it| it.holds_step());
-    match status.step_state() {
-        _ if status.check.as_ref().is_some_and(|it| it.has_failed()) => {
-            RolloutState::CheckFailed(step)
-        }
-        Some(
-            state @ (StepState::StepMetricsAnalysis | StepState::StepPaused | StepState::StepReady),
-        ) if is_checking => {
-            let after = match (canary.next_step, state, pause()) {
-                (Some(to), ..) if to > step + 1 => AfterChecks::Jump(to),
-                (_, StepState::StepReady, _) => AfterChecks::Approved,
-                (_, StepState::StepPaused, Some(StepPause::Approval)) => AfterChecks::Approval,
-                _ => AfterChecks::Pause,
-            };
-            RolloutState::Checking(step, after)
-        }
-        Some(StepState::StepPaused) => match pause() {
-            Some(StepPause::Seconds(seconds)) => {
-                let pause = SignedDuration::from_secs(i64::from(seconds));
-                let since = canary.since;
-                RolloutState::TimedPause(
-                    step,
-                    since.and_then(|since| since.checked_add(pause).ok()),
-                )
-            }
-            _ => RolloutState::Approval(step),
-        },
-        Some(StepState::StepReady) => RolloutState::Approved(step),
-        Some(StepState::Completed) => RolloutState::Ending,
-        _ => RolloutState::Updating(step),
-    }
-}
-
-/// The group whose turn a Rollout keeps after its automatic rollback.
-pub fn kept_after_rollback(status: &RolloutProgress) -> Option<&str> {
-    let stalled = status.conditions.if_true(ConditionKind::Stalled)?;
-    let group = status.group.as_ref()?;
-    (stalled.known_reason() == Some(Reason::RolledBack)).then_some(&group.name)
 }

@@ -1,12 +1,9 @@
 //! Decides whether a rollout has reached a goal. A stale status never counts.
 
-pub mod steps;
+pub mod rollout;
 
 use std::str::FromStr;
 
-use crate::Summary;
-use crate::blocked::Blocked;
-use crate::check::CheckView;
 use engine::front::statefulset_rollout::{ConditionKind, Phase};
 use engine::quantity::Percent;
 use engine::reason::Reason;
@@ -14,7 +11,9 @@ use engine::world::PodState;
 use resources::progress::StatefulsetRolloutProgress;
 use resources::statefulset_rollout::StatefulsetRollout;
 
-use crate::detail::statefulset_rollout::counts;
+use crate::Summary;
+use crate::blocked::Blocked;
+use crate::check::CheckView;
 
 /// A state to wait for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,7 +70,7 @@ pub enum WaitState {
 }
 
 impl WaitState {
-    pub(crate) fn is_reached(&self) -> bool {
+    pub fn is_reached(&self) -> bool {
         matches!(self, Self::Reached(_))
     }
 
@@ -95,8 +94,8 @@ impl From<&Blocked> for WaitState {
 
 /// Checks the goals. A status of an older generation or of another rolloutIdentity says nothing.
 pub fn check_goals(rollout: &StatefulsetRollout, goals: &[Goal]) -> WaitState {
-    let all = PercentSummary::of(rollout);
     let status = StatefulsetRolloutProgress::of(rollout);
+    let all = Summary::of_statefulset_status(rollout, &status);
     if !all.current {
         return WaitState::Waiting(format!(
             "the operator has not seen generation {} yet (last seen: {})",
@@ -116,7 +115,7 @@ pub fn check_goals(rollout: &StatefulsetRollout, goals: &[Goal]) -> WaitState {
     if let Some(state) = WaitState::of_checks(all.check.as_ref()) {
         return state;
     }
-    let where_it_is = format!("{}: {}", all.phase, counts(&all));
+    let where_it_is = format!("{}: {}", all.phase, all.counts());
     let crashing =
         all.blocked.as_ref().filter(|it| it.known_reason() == Some(Reason::PodsRestarting));
     if let Some(blocked) = crashing.filter(|_| all.phase == Phase::Done) {

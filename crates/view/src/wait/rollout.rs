@@ -1,15 +1,16 @@
 //! Checks the goals of a Rollout or a standalone BatchRelease.
 
-use crate::blocked::{Blocked, name_of};
+use engine::front::rollout::StepState;
+use resources::progress::RolloutProgress;
+use resources::rollout::Rollout;
+use serde_json::Value;
+
+use crate::blocked::Blocked;
 use crate::plan::{plan, sizes};
 use crate::rejected::has_ended;
 use crate::state::RolloutState;
 use crate::wait::{Goal, WaitState};
 use crate::{Summary, kind, traffic};
-use engine::front::rollout::StepState;
-use resources::progress::RolloutProgress;
-use resources::rollout::Rollout;
-use serde_json::Value;
 
 /// How a wait treats the unready Pods that a step tolerates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,18 +26,17 @@ pub enum Unready {
 pub fn check_goals(
     rollout: &Rollout,
     workload: Option<&Value>,
-    all: &StepsSummary,
+    all: &Summary,
     goals: &[Goal],
     unready: Unready,
 ) -> WaitState {
-    let where_it_is =
-        format!("{}: {}; {}", name_of(all.phase.as_ref()), all.progress(), all.counts());
+    let where_it_is = format!("{}: {}; {}", all.phase, all.progress(), all.counts());
     let remedy = all.remedy.as_ref().map(|remedy| format!("; {remedy}")).unwrap_or_default();
     match &all.state {
         RolloutState::Blocked(blocked) => {
             return WaitState::Blocked { message: blocked.to_string(), lasting: true };
         }
-        RolloutState::RollingBack if all.aborted && is_done(workload, all) => {
+        RolloutState::RollingBack if all.aborted && all.is_rolled_out(workload) => {
             let message = format!("{}; {}", all.message, all.counts());
             return if goals.contains(&Goal::Done) {
                 WaitState::Reached(message)
@@ -62,7 +62,7 @@ pub fn check_goals(
     if let Some(unseen) = all.unseen() {
         return WaitState::Waiting(format!("the operator has not seen {unseen} yet"));
     }
-    if let Some(held) = Blocked::by_hold(RolloutProgress::of(rollout).rejected.as_ref()) {
+    if let Some(held) = Blocked::by_hold(all.rejected.as_ref()) {
         return match workload.is_some_and(has_ended) {
             true => {
                 WaitState::Waiting("the operator has not seen the end of the hold yet".to_owned())
@@ -94,7 +94,7 @@ pub fn check_goals(
 }
 
 /// Why a wait does not succeed although the Pods are where a goal wants them.
-fn objection(status: &RolloutProgress, all: &StepsSummary) -> Option<WaitState> {
+fn objection(status: &RolloutProgress, all: &Summary) -> Option<WaitState> {
     if let Some(blocked) = &all.blocked {
         return Some(blocked.into());
     }
@@ -117,11 +117,11 @@ fn objection(status: &RolloutProgress, all: &StepsSummary) -> Option<WaitState> 
 fn reached(
     rollout: &Rollout,
     workload: Option<&Value>,
-    all: &StepsSummary,
+    all: &Summary,
     goal: Goal,
     unready: Unready,
 ) -> bool {
-    let done = all.state == RolloutState::Healthy && is_done(workload, all);
+    let done = all.state == RolloutState::Healthy && all.is_rolled_out(workload);
     match goal {
         // A pipeline that runs again finds nothing to release, and must pass.
         _ if done => true,
@@ -131,14 +131,13 @@ fn reached(
             _ => matches!(all.state, RolloutState::Paused(_)),
         },
         Goal::Percent(percent) => {
-            let ready =
-                u32::try_from(all.updated_ready_replicas + excused(rollout, all)).unwrap_or(0);
+            let ready = u32::try_from(all.updated_ready_replicas + excused(all)).unwrap_or(0);
             let wanted = percent.of(all.replicas);
             all.state.is_in_progress() && all.replicas > 0 && ready >= wanted
         }
         Goal::Step(step) => {
             let step = i64::from(step);
-            let state = all.step_state.as_ref().and_then(|it| it.known());
+            let state = all.step_state.known::<StepState>();
             let ready = matches!(
                 state,
                 Some(StepState::StepPaused | StepState::StepReady | StepState::Completed)
@@ -153,7 +152,7 @@ fn reached(
 
 /// Whether a step that was reached has its share of the current replicas. A step stays `StepPaused` while it
 /// catches up with a scale-up.
-fn has_share(rollout: &Rollout, all: &StepsSummary, step: i64, unready: Unready) -> bool {
+fn has_share(rollout: &Rollout, all: &Summary, step: i64, unready: Unready) -> bool {
     let Ok(plan) = plan(rollout) else { return false };
     let sizes = sizes(&plan, kind::of(&rollout.spec.workload_ref), all.replicas.into());
     // The operator works towards the current step only, even if an earlier one has become larger.
@@ -161,44 +160,23 @@ fn has_share(rollout: &Rollout, all: &StepsSummary, step: i64, unready: Unready)
     let wanted = i64::from(sizes.map(|(_, pods)| pods).fold(all.target_replicas, u32::min));
     // The operator decides how many unready Pods a step tolerates. Its verdict is copied to the Rollout with
     // the counts, so a pipeline needs no permission to read the BatchRelease.
-    let tolerated = unready == Unready::Tolerated && is_batch_ready(rollout);
-    let wanted = wanted - excused(rollout, all);
+    let tolerated = unready == Unready::Tolerated && all.is_batch_ready();
+    let wanted = wanted - excused(all);
     all.updated_replicas >= wanted && (tolerated || all.updated_ready_replicas >= wanted)
 }
 
-fn is_batch_ready(rollout: &Rollout) -> bool {
-    RolloutProgress::of(rollout).details.batch.is_some_and(|it| it.ready)
-}
-
 /// The stranded Pods that the operator has ended the current step without.
-fn excused(rollout: &Rollout, all: &StepsSummary) -> i64 {
+fn excused(all: &Summary) -> i64 {
     let lacking = i64::from(all.target_replicas) - all.updated_ready_replicas;
-    if is_batch_ready(rollout) { lacking.clamp(0, all.stranded()) } else { 0 }
-}
-
-/// Every Pod runs the template and is ready, by the word of the workload's own controller. A roll back is
-/// over for the operator as soon as the Pods are there. Stranded Pods are not waited for.
-pub(crate) fn is_done(workload: Option<&Value>, all: &StepsSummary) -> bool {
-    // Of a kind that is not read here, the operator's word counts.
-    let Some(raw) = workload else { return true };
-    let status = |field: &str| raw["status"][field].as_i64().unwrap_or(0);
-    let generation = raw["metadata"]["generation"].as_i64().unwrap_or(0);
-    let updated = |field| status(field) + all.stranded();
-    let all_updated = match raw["spec"]["replicas"].as_i64() {
-        Some(replicas) => updated("updatedReplicas") >= replicas.max(status("replicas")),
-        // A DaemonSet.
-        None => updated("updatedNumberScheduled") >= status("desiredNumberScheduled"),
-    };
-    let ready = all.ready_replicas + all.stranded() >= i64::from(all.replicas);
-    status("observedGeneration") >= generation && all_updated && ready
+    if all.is_batch_ready() { lacking.clamp(0, all.stranded_replicas()) } else { 0 }
 }
 
 /// Like [`has_share`], for a batch of a standalone BatchRelease.
-fn has_batch_share(all: &BatchSummary, batch: i64, unready: Unready) -> bool {
+fn has_batch_share(all: &Summary, batch: i64, unready: Unready) -> bool {
     let step = |number: i64| all.plan.iter().find(|it| i64::from(it.step) == number);
     let ready = all.is_batch_ready();
     // A batch that is no larger than an earlier one adds no Pods to wait for.
-    if ready && step(all.batch).is_some_and(|it| it.adds == Some(0)) {
+    if ready && step(all.step).is_some_and(|it| it.adds == Some(0)) {
         return true;
     }
     let tolerated = ready && unready == Unready::Tolerated;
@@ -207,37 +185,34 @@ fn has_batch_share(all: &BatchSummary, batch: i64, unready: Unready) -> bool {
 }
 
 /// Checks the goals of a standalone BatchRelease.
-pub fn check_release_goals(all: &BatchSummary, goals: &[Goal], unready: Unready) -> WaitState {
+pub fn check_release_goals(all: &Summary, goals: &[Goal], unready: Unready) -> WaitState {
     if !all.current {
         return WaitState::Waiting(format!(
             "the operator has not seen generation {} yet (last seen: {})",
             all.generation, all.observed_generation
         ));
     }
-    let done = all.is_completed();
+    let done = all.state == RolloutState::Healthy;
     let reached = |goal: &Goal| match goal {
         Goal::Done => done,
-        Goal::Paused => done || (all.waits() && has_batch_share(all, all.batch, unready)),
+        Goal::Paused => {
+            done || (all.is_at_last_approved_batch() && has_batch_share(all, all.step, unready))
+        }
         Goal::Percent(percent) => {
             let ready = u32::try_from(all.updated_ready_replicas).unwrap_or(0);
             done || (all.replicas > 0 && ready >= percent.of(all.replicas))
         }
         Goal::Step(step) => {
             let step = i64::from(*step);
-            let passed = all.batch > step || (all.batch == step && all.is_batch_ready());
+            let passed = all.step > step || (all.step == step && all.is_batch_ready());
             done || (passed && has_batch_share(all, step, unready))
         }
     };
     if goals.iter().any(reached) {
-        return WaitState::Reached(format!(
-            "{}: batch {}; {}",
-            name_of(all.phase.as_ref()),
-            all.batch,
-            all.counts()
-        ));
+        return WaitState::Reached(format!("{}: batch {}; {}", all.phase, all.step, all.counts()));
     }
-    WaitState::Waiting(if all.waits() {
-        format!("batch {} is ready and waits for an approval", all.batch)
+    WaitState::Waiting(if all.is_at_last_approved_batch() {
+        format!("batch {} is ready and waits for an approval", all.step)
     } else {
         all.message.clone()
     })

@@ -292,7 +292,7 @@ pub(super) fn render(plan: &StepsPlan, paint: Paint, room: usize) -> String {
         ("Domain", plan.domain.as_deref().unwrap_or_default().into()),
     ];
     let mut text = pairs(paint, room, &lines);
-    let states = plan.steps.iter().any(|step| !step.view.state.is_empty());
+    let states = plan.steps.iter().any(|step| !step.view.state.is_ahead());
     let named = plan.steps.iter().any(|step| !step.which.is_empty());
     let routed = plan.steps.iter().any(|step| step.view.traffic.is_some());
     let mut heading = vec!["STEP", "REPLICAS", "PODS", "ADDS"];
@@ -325,7 +325,7 @@ pub(super) fn render(plan: &StepsPlan, paint: Paint, room: usize) -> String {
             cells.push(step.which.as_str().into());
         }
         if states {
-            cells.push(toned(Tone::Busy, step.view.state.as_str()));
+            cells.push(toned(Tone::Busy, step.view.state.name()));
         }
         cells
     };

@@ -53,8 +53,8 @@ fn state(view: &RolloutView, paint: Paint) -> String {
     if all.state == RolloutState::Healthy && all.ready_replicas < i64::from(all.replicas) {
         return paint.text(Tone::Busy, "◌ Starting");
     }
-    let (mark, tone) = crate::show::rollout::mark(all);
-    let step = format!("step {} of {}", all.step, all.steps);
+    let (mark, tone) = crate::show::mark::of(all);
+    let step = format!("step {} of {}", all.step, all.plan.len());
     let words = match all.state {
         RolloutState::Approval(_) => format!("{step} waits for approval"),
         RolloutState::Checking(..) => format!("{step} waits for its checks"),
@@ -63,7 +63,7 @@ fn state(view: &RolloutView, paint: Paint) -> String {
             return paint.text(Tone::Bad, &format!("✖ {step} goes no further"));
         }
         RolloutState::Updating(_) => format!("{step} waits for its Pods"),
-        _ => view::blocked::name_of(all.phase.as_ref()).to_string(),
+        _ => all.phase.to_string(),
     };
     paint.text(tone, &format!("{mark} {words}"))
 }

@@ -7,7 +7,7 @@ use crate::demo::printer::DemoView;
 use crate::demo::text::{on_two_lines, pods_by_version, ready};
 use crate::show::fold::fold;
 use crate::show::grid::{bar, grid, legend};
-use crate::show::mark::of_percent;
+use crate::show::mark;
 use crate::show::paint::{Paint, Tone};
 use crate::show::tree::describe_budget;
 
@@ -21,7 +21,7 @@ impl DemoView for StatefulsetRolloutView {
     }
 
     fn reason(&self) -> &str {
-        &self.summary.reason
+        &self.summary.message
     }
 }
 
@@ -30,7 +30,7 @@ fn picture(view: &StatefulsetRolloutView, paint: Paint, width: usize) -> String 
     let all = &view.summary;
     let mut text =
         format!("{} {:>3}%  {}\n", bar(view, paint, 40), all.percent, state(view, paint),);
-    text.push_str(&on_two_lines(if all.current { &all.reason } else { "" }, width));
+    text.push_str(&on_two_lines(if all.current { &all.message } else { "" }, width));
     text.push_str(&grid(view, paint, width));
     text.push_str(&legend(paint));
     text.push('\n');
@@ -61,7 +61,7 @@ fn state(view: &StatefulsetRolloutView, paint: Paint) -> String {
     if !view.summary.current {
         return paint.text(Tone::Faint, "· waiting for the operator");
     }
-    let (mark, tone) = of_percent(&view.summary.phase);
+    let (mark, tone) = mark::of(&view.summary);
     paint.text(tone, &format!("{mark} {}", view.summary.phase))
 }
 

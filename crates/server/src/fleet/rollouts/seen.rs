@@ -10,9 +10,8 @@ use resources::slack::RELEASE_URL;
 use resources::statefulset_rollout::StatefulsetRollout;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use view::state::RolloutState;
 use view::workload::essentials;
-use view::{Activity, ListedRollout, Summary, kind};
+use view::{Activity, Summary, kind};
 
 /// An object, trimmed while it is decoded.
 #[derive(Clone, Deserialize)]
@@ -40,7 +39,7 @@ pub(crate) struct SeenRollout {
     pub launch: Option<Box<Launch>>,
     pub summary: RowSummary,
     /// A Rollout as JSON, because its summary also changes with its workload.
-    steps: Option<Box<str>>,
+    json: Option<Box<str>>,
 }
 
 /// The marks of a release server's write.
@@ -51,12 +50,10 @@ pub(crate) struct Launch {
     pub url: String,
 }
 
-/// What `sluice list` says about a rollout.
+/// As much of a [`Summary`] as a row shows.
 #[derive(Clone, PartialEq)]
 pub(crate) struct RowSummary {
     pub activity: Activity,
-    /// Whether it is stuck while its operator is silent.
-    pub needs_operator: bool,
     pub since: Option<Moment>,
     pub version: Box<str>,
     pub progress: Box<str>,
@@ -72,8 +69,10 @@ impl Seen {
         let text = |field: &str| object["metadata"][field].as_str().unwrap_or_default().to_owned();
         // Custom resources name their kind also in a list.
         let content = match object["kind"].as_str() {
-            Some("StatefulsetRollout") => Content::Rollout(SeenRollout::of_percent(object).into()),
-            Some("Rollout") => Content::Rollout(SeenRollout::of_steps(object).into()),
+            Some("StatefulsetRollout") => {
+                Content::Rollout(SeenRollout::of_statefulset_rollout(object).into())
+            }
+            Some("Rollout") => Content::Rollout(SeenRollout::of_rollout(object).into()),
             _ => Content::Workload(essentials(object).to_string().into()),
         };
         let (namespace, name) = (text("namespace"), text("name"));
@@ -94,23 +93,23 @@ impl Watched for Seen {
 }
 
 impl SeenRollout {
-    fn of_percent(object: &Value) -> Self {
+    fn of_statefulset_rollout(object: &Value) -> Self {
         let listed =
-            StatefulsetRollout::deserialize(object).map(|it| ListedRollout::of_percent(&it, None));
-        let workload = match listed.as_ref().map(|it| &it.summary) {
-            Ok(RolloutSummary::StatefulsetRollout(it)) => &it.workload_name,
-            _ => object["metadata"]["name"].as_str().unwrap_or_default(),
+            StatefulsetRollout::deserialize(object).map(|it| Summary::of_statefulset_rollout(&it));
+        let workload = match &listed {
+            Ok(it) => it.workload_name(),
+            Err(_) => object["metadata"]["name"].as_str().unwrap_or_default(),
         };
         Self {
             kind: Some(Kind::StatefulSet),
             workload: workload.into(),
             launch: Launch::read(object),
             summary: RowSummary::or_unreadable(listed),
-            steps: None,
+            json: None,
         }
     }
 
-    fn of_steps(object: &Value) -> Self {
+    fn of_rollout(object: &Value) -> Self {
         let mut metadata = object["metadata"].clone();
         if let Some(fields) = metadata.as_object_mut() {
             fields.remove("managedFields");
@@ -119,26 +118,26 @@ impl SeenRollout {
             annotations.remove("kubectl.kubernetes.io/last-applied-configuration");
         }
         let (spec, status) = (&object["spec"], &object["status"]);
-        let steps = json!({"metadata": metadata, "spec": spec, "status": status}).to_string();
+        let json = json!({"metadata": metadata, "spec": spec, "status": status}).to_string();
         let reference = Deserialize::deserialize(&spec["workloadRef"]).unwrap_or_default();
         Self {
             kind: kind::of(&reference),
             workload: reference.name.into(),
             launch: Launch::read(object),
-            summary: RowSummary::of_steps(&steps, None),
-            steps: Some(steps.into()),
+            summary: RowSummary::of_rollout(&json, None),
+            json: Some(json.into()),
         }
     }
 
     /// The kind of workload that its summary depends on.
     pub(super) fn depends_on(&self) -> Option<Kind> {
-        self.steps.as_ref().and(self.kind)
+        self.json.as_ref().and(self.kind)
     }
 
     /// The same rollout beside this workload.
     pub(super) fn with_workload(self, workload: Option<&str>) -> Self {
-        let Some(steps) = &self.steps else { return self };
-        Self { summary: RowSummary::of_steps(steps, workload), ..self }
+        let Some(json) = &self.json else { return self };
+        Self { summary: RowSummary::of_rollout(json, workload), ..self }
     }
 }
 
@@ -158,19 +157,19 @@ impl Launch {
 }
 
 impl RowSummary {
-    fn of_steps(rollout: &str, workload: Option<&str>) -> Self {
+    fn of_rollout(rollout: &str, workload: Option<&str>) -> Self {
         let workload: Option<Value> = workload.and_then(|it| serde_json::from_str(it).ok());
-        let list = |it: Rollout| ListedRollout::of_steps(&it, workload.as_ref(), None, None);
+        let list = |it: Rollout| Summary::of_rollout(&it, workload.as_ref(), None);
         Self::or_unreadable(serde_json::from_str(rollout).map(list))
     }
 
     /// One odd object must not hide the others, nor itself.
-    fn or_unreadable(listed: Result<ListedRollout, serde_json::Error>) -> Self {
+    fn or_unreadable(listed: Result<Summary, serde_json::Error>) -> Self {
         match listed {
             Ok(listed) => Self::of(&listed),
             Err(error) => Self {
                 activity: Activity::Stuck,
-                needs_operator: false,
+
                 since: None,
                 version: Box::default(),
                 progress: Box::default(),
@@ -183,49 +182,31 @@ impl RowSummary {
         }
     }
 
-    pub(crate) fn of(listed: &ListedRollout) -> Self {
-        let (counts, blocked, message) = match &listed.summary {
-            RolloutSummary::StatefulsetRollout(it) => {
-                let counts = [it.replicas, it.updated_replicas, it.ready_replicas];
-                (counts, it.blocked.as_ref(), it.reason.clone())
+    pub(crate) fn of(it: &Summary) -> Self {
+        let [updated, ready] =
+            [it.updated_replicas, it.ready_replicas].map(|it| u32::try_from(it).unwrap_or(0));
+        let activity = it.activity();
+        let message = match activity {
+            Activity::Unready if ready < it.replicas => {
+                format!("{} of {} Pods are ready", grouped(ready), grouped(it.replicas))
             }
-            RolloutSummary::Rollout(it) => {
-                let counts = [it.replicas.into(), it.updated_replicas, it.ready_replicas];
-                let message = match it.state {
-                    RolloutState::Healthy => String::new(),
-                    _ => format!("waits for {}", it.waits_for),
-                };
-                (counts, it.blocked.as_ref(), message)
-            }
-            RolloutSummary::BatchRelease(it) => ([0; 3], None, it.message.clone()),
-        };
-        let [replicas, updated, ready] = counts.map(|it| u32::try_from(it).unwrap_or(0));
-        let message = match (listed.activity, blocked) {
-            (RolloutActivity::Unready, _) if ready < replicas => {
-                format!("{} of {} Pods are ready", grouped(ready), grouped(replicas))
-            }
-            (RolloutActivity::Unready, _) => "a Pod has not stayed ready since it restarted".into(),
-            (_, Some(blocked)) => blocked.message.clone(),
-            (_, None) => message,
+            Activity::Unready => "a Pod has not stayed ready since it restarted".into(),
+            _ => it.remark(),
         };
         Self {
-            activity: match listed.activity {
-                RolloutActivity::Stuck => Activity::Stuck,
-                RolloutActivity::Unready => Activity::Unready,
-                RolloutActivity::Approval => Activity::Approval,
-                RolloutActivity::Paused => Activity::Paused,
-                RolloutActivity::Moving => Activity::Moving,
-                RolloutActivity::Idle => Activity::Idle,
-            },
-            needs_operator: listed.activity.needs_operator(),
-            since: listed.since.map(Moment::from),
-            version: listed.summary.version().into(),
-            progress: listed.summary.progress().into(),
-            replicas,
+            activity,
+            since: it.since().map(Moment::from),
+            version: it.version.as_str().into(),
+            progress: it.progress().into(),
+            replicas: it.replicas,
             updated,
             ready,
             message: message.into(),
-            reason: blocked.and_then(|it| it.reason.as_ref()).map(|it| it.name().into()),
+            reason: it
+                .blocked
+                .as_ref()
+                .and_then(|it| it.reason.as_ref())
+                .map(|it| it.name().into()),
         }
     }
 }

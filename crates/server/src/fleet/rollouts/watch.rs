@@ -146,7 +146,7 @@ fn wanted(cluster: &ClusterRollouts) -> BTreeSet<Wanted> {
 fn moving(cluster: &ClusterRollouts) -> (BTreeSet<String>, BTreeSet<String>) {
     let (mut launched, mut plain) = (BTreeSet::new(), BTreeSet::new());
     for ((namespace, ..), entry) in cluster.scopes().flat_map(|(_, it)| &it.entries) {
-        if entry.rollout.summary.needs_operator {
+        if entry.rollout.summary.activity.needs_operator() {
             let is_launched = cluster.own.is_some() && entry.rollout.launch.is_some();
             if is_launched { &mut launched } else { &mut plain }.insert(namespace.clone());
         }

@@ -4,7 +4,7 @@ use askama::Template;
 use axum::response::Response;
 use engine::reason::Reason;
 use release::model::{RolloutDetail, RolloutKey, RolloutKind, RolloutOffer, RolloutStep};
-use view::warning::PODS_STRANDED;
+use view::plan::StepProgress;
 use view::{Activity, RolloutAction};
 
 use super::text::DetailText;
@@ -80,15 +80,11 @@ impl<S: Site> DetailScreen<S> {
     }
 
     fn is_primary(&self, offer: &RolloutOffer) -> bool {
-        let RolloutDetail { row, warnings, cause, .. } = &self.rollout;
+        let RolloutDetail { row, has_stranded_pods, cause, .. } = &self.rollout;
         // A rollback is no remedy for the trouble of Nodes or of other rollouts.
         let is_outside = match row.reason.as_deref().and_then(Reason::of) {
             Some(reason) if reason.stops_deadline() => true,
-            _ => {
-                row.activity == Activity::Unready
-                    && cause.is_none()
-                    && warnings.iter().any(|it| it.starts_with(PODS_STRANDED))
-            }
+            _ => row.activity == Activity::Unready && cause.is_none() && *has_stranded_pods,
         };
         let main = match row.activity {
             _ if is_outside => return false,
@@ -131,15 +127,15 @@ fn bars(steps: &[RolloutStep], updated: u32) -> Vec<StepBar> {
         let adds = target.saturating_sub(before);
         let added = updated.saturating_sub(before).min(adds);
         before = target;
-        let filled = match step.state.as_str() {
-            "" => 0,
-            "done" => 100,
+        let filled = match step.state {
+            StepProgress::Ahead => 0,
+            StepProgress::Done => 100,
             _ => (added * 100).checked_div(adds).unwrap_or(100),
         };
-        let state = match (step.state.as_str(), step.pause.as_str()) {
-            ("", "none") => None,
-            ("", pause) => Some(format!("then {pause}")),
-            (state, _) => Some(state.to_owned()),
+        let state = match (step.state, step.pause.as_str()) {
+            (StepProgress::Ahead, "none") => None,
+            (StepProgress::Ahead, pause) => Some(format!("then {pause}")),
+            (state, _) => Some(state.to_string()),
         };
         let (size, pods) = match step.replicas.parse::<u32>() {
             Ok(number) => (number.counted("Pod"), None),
@@ -164,7 +160,7 @@ mod tests {
             pods: Some(pods),
             traffic: None,
             pause: pause.into(),
-            state: state.into(),
+            state: StepProgress::from_name(state).unwrap(),
         };
         let steps = [
             step("2", 2, "approval", "done"),

@@ -1,6 +1,7 @@
 //! How the screens write and draw a rollout.
 
 use release::model::{RolloutDetail, RolloutKind, RolloutOffer, RolloutRow};
+use view::plan::StepProgress;
 use view::{Activity, RolloutAction};
 
 use crate::page::prelude::*;
@@ -105,7 +106,9 @@ pub(super) trait DetailText {
 
 impl DetailText for RolloutDetail {
     fn current_step(&self) -> Option<usize> {
-        self.steps.iter().position(|step| !matches!(step.state.as_str(), "" | "done"))
+        self.steps
+            .iter()
+            .position(|step| !matches!(step.state, StepProgress::Ahead | StepProgress::Done))
     }
 
     fn versions(&self) -> String {

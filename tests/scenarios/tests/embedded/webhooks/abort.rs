@@ -50,7 +50,7 @@ pub(super) async fn recover(harness: Harness, kind: Kind, before: &Value) -> Sta
     assert!(after["metadata"]["generation"].as_u64() <= generation.map(|it| it + 1), "{after}");
     let annotations = annotations_beside_rejection(&after);
     assert!(!annotations.contains("sluice.dev") && !annotations.contains("rollouts."), "{after}");
-    assert_eq!(user.observe(Goal::Done).await.summary.warnings(), []);
+    assert_eq!(user.observe(Goal::Done).await.summary.warnings, []);
     Stage { client: harness.client(), harness, operator }
 }
 
