@@ -11,7 +11,7 @@ use simcluster::object::{self, Key, NODES, Object, PODS};
 use verbs::Session;
 use verbs::change::RolloutVerb;
 use verbs::detail::AnyView;
-use verbs::diagnosis::NextStep;
+use verbs::diagnosis::{NextStep, Purpose};
 use verbs::name::RolloutName;
 use view::wait::WaitState;
 
@@ -258,10 +258,13 @@ impl Run<'_> {
         let recorder = self.stage.recording.as_ref().map(|(_, it)| it);
         let mut lives = recorder.iter().flat_map(|it| &it.lives);
         let has_failed = lives.any(|it| it.new && it.ready.is_none() && it.stopping.is_none());
-        let has_way_back =
-            diagnosis.next.iter().any(|it| it.command == undo || it.command.contains(" abort "));
+        let has_way_back = diagnosis.next.iter().any(|it| it.purpose == Purpose::RollBack);
         if status.is_idle && status.stranded.is_none() && has_failed && !has_way_back {
-            diagnosis.next.push(NextStep { why: "roll back".to_owned(), command: undo });
+            diagnosis.next.push(NextStep {
+                why: "roll back".to_owned(),
+                command: undo,
+                purpose: Purpose::RollBack,
+            });
         }
         let (WaitState::Reached(said)
         | WaitState::Failed(said)

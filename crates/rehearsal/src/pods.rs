@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use engine::explain::PodFault;
 use jiff::{SignedDuration, Timestamp};
 use resources::rollout::names::{CONTROLLER_REVISION_HASH, POD_TEMPLATE_HASH};
 use simcluster::behaviour::kruise::in_place;
@@ -117,7 +118,7 @@ pub(crate) fn is_broken(pod: &Value, start_up: &StartUp, now: Timestamp) -> bool
     let is_late =
         now.duration_since(created) > start_up.longest() * 2 + SignedDuration::from_secs(30);
     let waiting = &pod["status"]["containerStatuses"][0]["state"]["waiting"]["reason"];
-    let fails = waiting.as_str().is_some_and(|it| it.ends_with("BackOff") || it.starts_with("Err"));
+    let fails = waiting.as_str().and_then(PodFault::of_reason).is_some();
     pod::is_active(pod) && !pod::is_ready(pod) && (is_late || fails || has_restarted(pod))
 }
 

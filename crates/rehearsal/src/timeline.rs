@@ -5,7 +5,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use simcluster::behaviour::View;
 use simcluster::object::BUDGETS;
-use verbs::diagnosis::NextStep;
+use verbs::diagnosis::{NextStep, Purpose};
 
 use crate::record::Recorder;
 use crate::report::{
@@ -135,7 +135,7 @@ impl Timeline {
             self.end_wait(end);
         }
         // The Pods of a rehearsal have no logs or Events to look up.
-        next.retain(|it| !it.command.contains(" logs ") && !it.command.contains(" describe pod"));
+        next.retain(|it| it.purpose != Purpose::InspectPod);
         let samples = &recorder.samples;
         let lowest = samples.iter().min_by_key(|it| it.counts.ready()).copied().unwrap_or_default();
         let first = samples.first().map_or(0, |it| it.counts.replicas);

@@ -6,7 +6,6 @@ use resources::rollout::names::{ABORTED, CONTROL_INFO, IN_PROGRESSING};
 use resources::statefulset_rollout::pod_version;
 use serde_json::{Map, Value, json};
 
-use crate::kind;
 use crate::rejected::record_beside;
 
 /// The parts of a workload that its Rollout's activity, version and counts depend on, for a cache.

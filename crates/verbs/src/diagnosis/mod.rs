@@ -50,6 +50,17 @@ pub struct NextStep {
     /// Completes the sentence "To …".
     pub why: String,
     pub command: String,
+    #[serde(skip)]
+    pub purpose: Purpose,
+}
+
+/// What a command is for, as far as callers tell commands apart.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Purpose {
+    RollBack,
+    /// It reads a Pod's log or Events.
+    InspectPod,
+    Other,
 }
 
 /// Diagnoses a StatefulsetRollout.

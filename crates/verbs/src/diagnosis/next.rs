@@ -18,9 +18,9 @@ use view::check::CheckView;
 use view::kind;
 use view::warning::Warning;
 
-use super::NextStep;
 use super::evidence::Evidence;
 use super::fleet::down;
+use super::{NextStep, Purpose};
 use crate::facts::revision::{Revision, describe};
 use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;
@@ -50,7 +50,7 @@ impl<'a> NextSteps<'a> {
     }
 
     pub(super) fn push(&mut self, why: &str, command: String) {
-        let step = NextStep { why: why.to_owned(), command };
+        let step = NextStep { why: why.to_owned(), command, purpose: Purpose::Other };
         if !self.steps.contains(&step) {
             self.steps.push(step);
         }
@@ -254,7 +254,8 @@ impl<'a> NextSteps<'a> {
             (false, true) => format!("give up and return to {stable}, whose Pods are down"),
             (false, false) => format!("roll back to {stable}"),
         };
-        let step = NextStep { why, command: self.found.command("abort") };
+        let step =
+            NextStep { why, command: self.found.command("abort"), purpose: Purpose::RollBack };
         if is_undo || is_fix || !failed {
             self.last_resort = Some(step);
         } else {
@@ -275,6 +276,7 @@ impl<'a> NextSteps<'a> {
         self.last_resort = target.map(|to| NextStep {
             why: format!("roll back to {}", describe(to)),
             command: self.found.command("undo"),
+            purpose: Purpose::RollBack,
         });
     }
 
@@ -291,11 +293,16 @@ impl<'a> NextSteps<'a> {
             let previous = (restart.count > 0).then_some("--previous");
             let logs: Vec<&str> =
                 logs.into_iter().chain([restart.container.as_str()]).chain(previous).collect();
-            self.kubectl("read the log of the crash", &logs);
+            self.inspect_pod("read the log of the crash", &logs);
         } else if let Some(container) = &pod.init_container {
             let logs: Vec<&str> = logs.into_iter().chain([container.as_str()]).collect();
-            self.kubectl("read the log of the init container", &logs);
+            self.inspect_pod("read the log of the init container", &logs);
         }
-        self.kubectl("see the Pod's Events", &["describe", "pod", &pod.name]);
+        self.inspect_pod("see the Pod's Events", &["describe", "pod", &pod.name]);
+    }
+
+    fn inspect_pod(&mut self, why: &str, arguments: &[&str]) {
+        let (why, command) = (why.to_owned(), self.found.kubectl(arguments));
+        self.steps.push(NextStep { why, command, purpose: Purpose::InspectPod });
     }
 }

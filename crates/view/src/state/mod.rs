@@ -4,7 +4,6 @@ mod rollout;
 mod statefulset_rollout;
 
 use jiff::Timestamp;
-use resources::rollout::Rollout;
 
 use crate::blocked::Blocked;
 
