@@ -36,39 +36,39 @@ reasons! {
         /// More updated Pods [keep restarting](../guides/steps.md#pods-that-restart) than `failureThreshold`
         /// allows; a StatefulsetRollout allows none. Read `kubectl logs --previous`, then abort or release a
         /// fix.
-        PodsRestarting: Blocks;
+        PodsRestarting: Blocks, ReadCrashLog;
         /// A Rollout waits after a step, and more updated Pods are down than `failureThreshold` allows.
-        PodsNotReady: Blocks;
+        PodsNotReady: Blocks, DescribePod;
         /// Under `OrderedReady`, the controller creates no Pod while one with a lower ordinal is unready. Fix
         /// that Pod.
-        LowerPodNotReady: Blocks;
+        LowerPodNotReady: Blocks, FixPod;
         /// There was no progress within [the deadline](../operate/stuck.md#the-deadline-has-passed).
-        ProgressDeadlineExceeded: Informs;
+        ProgressDeadlineExceeded: Informs, RollBackOrRetry;
         /// [`onFailure: RollBack`](../guides/rollback.md#automatically) has restored the stable revision.
         /// Release a fix, or clear the failure with `sluice retry`.
         RolledBack: Informs;
         /// Argo CD or Flux has applied a revision again that `onFailure` or an abort took back, and it is
         /// kept from the Pods. Apply a fixed template, revert to the stable one, or release it again with
         /// `sluice retry`. Where the webhook has [kept the stable template](webhooks.md#a-rejected-revision),
-        /// a revert changes nothing in the cluster, so follow it with `sluice retry`.
+        /// your tool may not apply a revert; follow it with `sluice retry` then.
         RevisionRejected: BlocksUntilFixed;
         /// The workload was scaled to one Pod or none before the updated Pods had come up, and the deadline
         /// stands still. Scale it to 2 or more, or abort. To update the last Pod without a canary, run
         /// `sluice approve --step` with a step of all Pods, or `sluice retry` on a StatefulsetRollout.
-        TooFewReplicas: Blocks;
+        TooFewReplicas: Blocks, ScaleUpOrRollBack;
         /// Pods run several revisions, and [the record of the stable one is
         /// lost](../operate/backup.md#without-a-checkpoint).
-        StableRevisionUnknown: BlocksUntilFixed;
+        StableRevisionUnknown: BlocksUntilFixed, NameTarget;
         /// A Pod [leaked](../guides/version-leak.md) under `versionLeak: Pause`. Continue with `sluice retry`
         /// or another `versionLeak`, or roll back. `sluice resume` does not end this pause.
-        LeakFound: PausesUntilAccepted;
+        LeakFound: PausesUntilAccepted, AcceptLeak;
         /// Under `versionLeak: Prevent`, the StatefulSet was scaled to 0, so all Pods will start updated, and
         /// the rollout pauses. Apply the earlier template before you scale up, or accept it with `sluice
         /// retry` or another `versionLeak`.
-        HoldLost: BlocksUntilFixed;
+        HoldLost: BlocksUntilFixed, AcceptLeak;
         /// `versionLeak: Prevent` needs all Pods ready at one revision. For this rollout, set `percent: 100`
         /// or `versionLeak: Report`.
-        CannotHold: BlocksUntilFixed;
+        CannotHold: BlocksUntilFixed, StopPreventingLeaks;
     }
 
     /// These come from the [RolloutCheck](rolloutcheck.md) that a rollout names. `sluice get` shows each
@@ -80,29 +80,29 @@ reasons! {
         /// clears that. `onFailure: RollBack` rolls back at once. Otherwise run `sluice abort`, watch a fresh
         /// duration with `sluice retry`, or override the step with `sluice approve --skip-checks --note
         /// TEXT`.
-        CheckFailed: BlocksUntilFixed;
+        CheckFailed: BlocksUntilFixed, RetrySkipOrAbort;
         /// A check can neither pass nor fail: it is borderline, has no data, a bad query or no address, or
         /// Prometheus does not answer. Sluice keeps looking and continues by itself. It never rolls back for
         /// this, but updated Pods that are down still run into the deadline.
-        CheckInconclusive: Blocks;
+        CheckInconclusive: Blocks, WaitOrSkipChecks;
     }
 
     "Budgets and evictions" {
         /// Something else uses up the budget. Fix the unready Pods, wait for the drain or the other rollout,
         /// or widen the budget. A refused eviction is retried after 10 s, or five times
         /// `--reconcile-interval` if that is longer.
-        BudgetExhausted: BlocksBriefly;
+        BudgetExhausted: BlocksBriefly, FixPodOrRaiseMaxUnavailable;
         /// The budget requires every Pod to be healthy. Set `maxUnavailable` to at least 1, or `minAvailable`
         /// below the number of Pods.
-        BudgetNeverAllows: BlocksUntilFixed;
+        BudgetNeverAllows: BlocksUntilFixed, RaiseMaxUnavailable;
         /// The disruption controller has not seen the budget's last change yet, or cannot compute it, often
         /// because it selects Pods without a scalable owner.
         BudgetNotReady: BlocksBriefly;
         /// The Eviction API refuses Pods that two budgets select. Delete one, or narrow its selector.
-        AmbiguousBudget: BlocksUntilFixed;
+        AmbiguousBudget: BlocksUntilFixed, KeepOneBudget;
         /// The budget refuses to evict an unready old Pod. Give it `unhealthyPodEvictionPolicy: AlwaysAllow`,
         /// or set `unhealthyPods: Replace` in a StatefulsetRollout.
-        UnhealthyPodsHoldBudget: Blocks;
+        UnhealthyPodsHoldBudget: Blocks, AllowUnhealthyOrDelete;
         /// A policy, a missing permission or a webhook refuses the eviction, with whatever code; or that
         /// webhook is down; or the request has failed five times in a row. The message quotes the answer.
         /// Sluice asks again after 10 s or more, and the time counts from the first refusal.
@@ -116,15 +116,15 @@ reasons! {
         /// [Stranded Pods](../guides/nodes.md#stranded-pods) use up the pace, hold the next zone or the
         /// leader, or are too many to end with. Repair, uncordon or replace their Nodes, or let more Pods be
         /// down.
-        NodeUnavailable: BlocksBriefly;
+        NodeUnavailable: BlocksBriefly, FixNodes;
         /// A DaemonSet's template [no longer fits Nodes](../guides/nodes.md#a-daemonset-that-loses-nodes)
         /// that the stable one runs on. Roll back, or accept that with `sluice retry`.
-        NodesLost: BlocksUntilFixed;
+        NodesLost: BlocksUntilFixed, RollBackOrAcceptLostNodes;
         /// Another member of the [group](../guides/groups.md) has the turn. No deadline runs.
         WaitingForTurn: Informs;
         /// Another member of the group has a Pod down. Fix it, or remove `sluice.dev/group` from one of the
         /// two.
-        GroupMemberDown: BlocksBriefly;
+        GroupMemberDown: BlocksBriefly, FixPodOrLeaveGroup;
     }
 
     /// These come from the rollout's [annotations for pace and order](../guides/pace-and-order.md). Removing
@@ -132,38 +132,38 @@ reasons! {
     "Domains, leaders and the limit" {
         /// Old Pods that are not ready use up `sluice.dev/max-unavailable`. Fix them, or raise it. An unready
         /// leader that uses up the pace has this reason too, because it goes last.
-        MaxUnavailableReached: BlocksBriefly;
+        MaxUnavailableReached: BlocksBriefly, FixPodOrRaiseLimit;
         /// A Pod is down outside the domain whose turn it is under `sluice.dev/update-by`, so no ready Pod is
         /// evicted, even in a rollback. The deadline keeps running, except in a StatefulsetRollout's
         /// rollback. Fix the Pod, or remove the annotation.
-        OtherDomainDown: BlocksBriefly;
+        OtherDomainDown: BlocksBriefly, FixPodOrRemoveUpdateBy;
         /// Neither a Pod nor its Node has the label that `sluice.dev/update-by` names. Add the label, or
         /// correct or remove the annotation. A rollback is not blocked, and evicts one ready Pod at a time.
-        DomainLabelMissing: Blocks;
+        DomainLabelMissing: Blocks, LabelOrRemoveUpdateBy;
         /// The operator is reading the labels of the Nodes.
         WaitingForNodes: Informs;
         /// The Pods do not have the label that `sluice.dev/update-by` names, and the operator may not `list`
         /// and `watch` Nodes. Grant [the permission](permissions.md), or remove the annotation. A rollback is
         /// not blocked, and evicts one ready Pod at a time.
-        NodesForbidden: BlocksUntilFixed;
+        NodesForbidden: BlocksUntilFixed, AllowNodesOrRemoveUpdateBy;
         /// `sluice.dev/update-by` and `sluice.dev/update-last` need Sluice to choose the Pods, but a
         /// partition or a Deployment does. Remove them. To keep them, use `versionLeak: Report` or `Pause` in
         /// a StatefulsetRollout; under a Rollout, roll back and give the workload the update strategy
         /// `OnDelete`. A rollback is not blocked.
-        CannotChoosePods: BlocksUntilFixed;
+        CannotChoosePods: BlocksUntilFixed, RemoveOrder;
         /// One of the three annotations cannot be read, and no webhook refused it. Correct or remove it. A
         /// rollback is not blocked, and evicts one ready Pod at a time.
-        InvalidAnnotation: BlocksUntilFixed;
+        InvalidAnnotation: BlocksUntilFixed, RemoveAnnotation;
     }
 
     "The workload" {
         /// The StatefulSet was deleted, and the rollout has failed. Any change of the rollout's spec, such as
         /// `sluice retry`, recreates it.
-        StatefulSetDeleted: Informs;
+        StatefulSetDeleted: Informs, Recreate;
         /// The API server rejects the StatefulSet, and the rollout has failed. Correct `spec.statefulset`. To
         /// change an immutable field, run `kubectl delete statefulset NAME --cascade=orphan`, then `sluice
         /// retry`; reapplying the same manifest is not enough. The Pods keep running and are adopted.
-        InvalidStatefulSet: Informs;
+        InvalidStatefulSet: Informs, CorrectStatefulSet;
         /// A missing [permission](permissions.md), a quota, another webhook or a terminating namespace
         /// refuses the write.
         CannotWriteStatefulSet: Blocks;
@@ -172,19 +172,19 @@ reasons! {
         CannotWriteWorkload: Blocks;
         /// The template changed again during a [blue-green release](../guides/blue-green.md), and gets no
         /// Pods. Roll back and apply it again, or return to the template that is being released.
-        ThirdVersionHeld: BlocksUntilFixed;
+        ThirdVersionHeld: BlocksUntilFixed, RollBack;
         /// Remove `paused: true` from the Kruise workload, or resume [the Deployment that you
         /// paused](../workloads/deployment.md#your-own-pause).
-        WorkloadPaused: BlocksUntilFixed;
+        WorkloadPaused: BlocksUntilFixed, UnpauseWorkload;
         /// Another StatefulsetRollout has this StatefulSet, or an Advanced StatefulSet has its name, so that
         /// their Pods' names would collide. Delete one of the two, or choose another name.
-        OwnedByAnother: BlocksUntilFixed;
+        OwnedByAnother: BlocksUntilFixed, DeleteOwner;
         /// An annotation `rollouts.kruise.io/original-*` is missing, unreadable or contradicts another.
         /// Correct it, or apply [your own values](../workloads/min-ready-seconds.md#your-own-values) again.
-        MinReadyDegradedMissingAnnotations: BlocksUntilFixed;
+        MinReadyDegradedMissingAnnotations: BlocksUntilFixed, RestoreAnnotations;
         /// The Deployment was switched to `Recreate` under the MinReadySeconds strategy. Set `RollingUpdate`
         /// again.
-        MinReadyDegradedDriftDetected: BlocksUntilFixed;
+        MinReadyDegradedDriftDetected: BlocksUntilFixed, UseRollingUpdate;
     }
 
     /// Only a Rollout with [`trafficRoutings`](rollout.md#traffic-routing) has these. While one blocks, no
@@ -247,13 +247,13 @@ reasons! {
         WaitingForDiscovery: Informs;
         /// Consul does not answer, or the token may not read the service. No Pod is evicted, and the deadline
         /// stands still. To continue or roll back without Consul, remove `spec.serviceDiscovery`.
-        DiscoveryUnreachable: Blocks;
+        DiscoveryUnreachable: Blocks, RestoreDiscovery;
         /// A service disappeared from Consul during the rollout. Register it again, or remove it from
         /// `serviceNames`.
-        ServiceVanished: Blocks;
+        ServiceVanished: Blocks, RestoreService;
         /// [No instance belongs to a Pod](../guides/consul.md#which-instance-is-a-pods), and the deadline
         /// stands still. Register each Pod, or remove the service from `serviceNames`.
-        ServiceUnmatched: BlocksUntilFixed;
+        ServiceUnmatched: BlocksUntilFixed, RegisterPods;
     }
 
     "A Rollout's progress" {
@@ -282,18 +282,18 @@ reasons! {
         /// The steps, batches or routing cannot be followed.
         InvalidPlan: Informs;
         /// Another Rollout manages the workload.
-        WorkloadTaken: Informs;
+        WorkloadTaken: Informs, KeepOneRollout;
         /// The workload is of a kind that cannot be released, or is a StatefulSet that belongs to a
         /// StatefulsetRollout.
         UnsupportedWorkload: Informs;
         /// The manager of OpenKruise Rollouts is running.
-        OtherManager: Informs;
+        OtherManager: Informs, StopOtherManager;
         /// A BatchRelease of this name belongs to somebody else.
-        ReleaseTaken: Informs;
+        ReleaseTaken: Informs, DeleteOrRenameRollout;
         /// The operator runs without its webhook.
-        NoWebhook: Informs;
+        NoWebhook: Informs, EnableWebhook;
         /// Another writer keeps removing the label that the webhook selects by.
-        LabelRemoved: Informs;
+        LabelRemoved: Informs, AddLabelToManifest;
         /// The workload does not exist.
         WorkloadNotFound: Informs;
         /// The release has no revision to go back to.
@@ -316,13 +316,13 @@ reasons! {
         /// The next batch is starting.
         NextBatch: Informs;
         /// The template is no longer the one being released.
-        TemplateChanged: Informs;
+        TemplateChanged: Informs, ReplaceRelease;
         /// The release is ending, and the workload stays held.
         LettingGo: Informs;
         /// The workload is being handed back.
         GivingBack: Informs;
         /// The `rollingStyle` is not supported.
-        UnsupportedStyle: Informs;
+        UnsupportedStyle: Informs, UsePartitionStyle;
         /// The plan is empty.
         NoBatches: Informs;
         /// More Pods are updated than the batch allows.
@@ -330,7 +330,7 @@ reasons! {
         /// Pods run a revision that a later change replaced.
         SupersededPods: Informs;
         /// The annotation with the user's strategy is unreadable.
-        AnnotationSpoilt: Informs;
+        AnnotationSpoilt: Informs, ReapplyStrategy;
         /// The MinReadySeconds strategy is running a batch.
         MinReadyBatching: Informs;
     }
