@@ -1,4 +1,4 @@
-//! The gate that a RolloutCheck puts on a step, for both fronts that have steps.
+//! Holds a step until its RolloutCheck has passed, for both fronts that have steps.
 //!
 //! A front records in its status what is to be [watched](Watch). A background task takes the looks, has
 //! [`analysis`](crate::analysis) judge them, and reports each as a [`Reading`]. The front folds readings into

@@ -1,4 +1,4 @@
-//! What the gate is told: the rollout's annotations, and the looks that were taken for it.
+//! The input of the checks: the rollout's annotations, and the looks that were taken for it.
 
 use jiff::Timestamp;
 

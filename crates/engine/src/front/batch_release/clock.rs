@@ -18,7 +18,11 @@ use crate::world::Settings;
 use crate::{budget, mover};
 
 /// Holds an action back that comes too early, and says until when.
-pub(super) fn gate(world: &World, progress: &mut Progress, now: Timestamp) -> Option<Timestamp> {
+pub(super) fn postpone(
+    world: &World,
+    progress: &mut Progress,
+    now: Timestamp,
+) -> Option<Timestamp> {
     let action = progress.action.as_ref()?;
     let until = if let Some((until, cause)) = budget::busy(&world.outcome, now) {
         progress.remark = world.explain(ReleaseCause::Held { cause });

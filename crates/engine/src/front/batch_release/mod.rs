@@ -49,7 +49,7 @@ pub use world::{
 use advance::advance;
 use begin::begin;
 use cause::ReleaseCause;
-use clock::{gate, run_clock, wake};
+use clock::{postpone, run_clock, wake};
 use count::Count;
 use describe::{announce, conditions};
 use finish::{completed, finish};
@@ -63,7 +63,7 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     let progress = assess(world, &mut status, now);
     let mut progress = canary::conclude(world, &mut status, progress, now);
     describe::keep_refusal(world, &mut progress);
-    let early = gate(world, &mut progress, now);
+    let early = postpone(world, &mut progress, now);
     status.domains = rules::record(world, &status, progress.action.as_ref(), now);
     announce(&mut status, world, progress.action.as_ref(), now);
     run_clock(&mut status, world, &progress, now);

@@ -7,7 +7,7 @@ use crate::reason::Reason;
 causes! {
     /// The condition `Progressing`. Where OpenKruise Rollouts has the same stage, the wording is theirs on
     /// purpose: scripts match on it.
-    pub(super) enum Stage about object;
+    pub(super) enum Progress about object;
 
     Initializing => Reason::Initializing,
         "Rollout is in Progressing";

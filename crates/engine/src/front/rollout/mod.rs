@@ -5,48 +5,25 @@
 //! status. Every state is derived from the cluster, so a release resumes where it was after a crash.
 
 mod world;
+mod workload;
+mod coverage;
 mod status;
 mod decision;
-mod details;
 mod cause;
-mod transitions;
-mod phase;
-mod withheld;
-mod protection;
-mod progress;
-mod change;
-mod blue_green;
-mod step;
-mod health;
-mod stranded;
-mod lost_nodes;
-mod check;
-mod release;
-mod traffic;
-mod surge;
-mod finalise;
-mod abort;
 mod batch_message;
-mod history;
-mod restore;
-mod stuck;
-mod stall;
-mod rollback;
-mod rejected;
-mod held;
-mod notice;
-mod kstatus;
+mod advance;
+mod report;
 
 pub use crate::front::batch_release::{BatchState, Change, Phase as ReleasePhase};
 pub use crate::reason::Reason;
+pub use advance::health::probation;
+pub use coverage::{ACCEPT_LOST_NODES, LostNodes, NodeCoverage};
 pub use decision::{Action, Decision};
-pub use health::probation;
-pub use lost_nodes::{ACCEPT_LOST_NODES, LostNodes, NodeCoverage};
-pub use rejected::Rejected;
 pub use status::{Canary, Condition, ConditionKind, Finalising, Phase, Status, StepState};
+pub use workload::{UpdatedPods, WorkloadSummary};
 pub use world::{
-    Evidence, OwnedRelease, Pause, Policy, ReleasePlan, RolloutInput, RolloutSettings, Step,
-    UpdatedPods, WorkloadSummary, World,
+    Evidence, OwnedRelease, Pause, Policy, Rejected, ReleasePlan, RolloutInput, RolloutSettings,
+    Step, World,
 };
 
 use jiff::Timestamp;
@@ -55,7 +32,12 @@ use crate::explain::{Explain, Explanation, Hold};
 use crate::group::Group;
 use crate::notice::Notice;
 use crate::world::ObjectName;
-use cause::{Awaited, Stage};
+use advance::{
+    check, finalise, history, lost_nodes, phase, protection, rejected, restore, rollback, stranded,
+    stuck, traffic, transitions,
+};
+use cause::{Awaited, Progress};
+use report::{blocked, details, kstatus, notice};
 
 /// Decides about one Rollout.
 pub fn decide(world: &World, now: Timestamp) -> Decision {
@@ -88,7 +70,7 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     traffic::write(&mut cx);
     traffic::report(&mut cx);
     rejected::note(&mut cx);
-    held::note(&mut cx);
+    blocked::note(&mut cx);
     stranded::note(&mut cx);
     lost_nodes::record(&mut cx);
     cx.status.group = world.group.as_ref().map(Group::status);
@@ -117,13 +99,13 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
 
 /// Whether another state follows at once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Flow {
+pub(crate) enum Flow {
     Again,
     Rest,
 }
 
 /// The state of a reconcile in progress.
-struct Reconcile<'a> {
+pub(crate) struct Reconcile<'a> {
     world: &'a World,
     now: Timestamp,
     status: Status,
@@ -192,8 +174,8 @@ impl<'a> Reconcile<'a> {
     }
 
     /// Moves to another stage, which is reconciled at once.
-    fn go_on(&mut self, stage: Stage) -> Flow {
-        self.set_stage(stage);
+    fn go_on(&mut self, stage: Progress) -> Flow {
+        self.set_progress(stage);
         Flow::Again
     }
 
@@ -206,7 +188,7 @@ impl<'a> Reconcile<'a> {
         self.status.condition(ConditionKind::Stuck).is_some_and(|it| it.holds)
     }
 
-    fn set_stage(&mut self, stage: Stage) {
+    fn set_progress(&mut self, stage: Progress) {
         let in_progress = stage.reason() != Reason::Completed;
         self.report(ConditionKind::Progressing, in_progress, &self.explain(stage));
     }

@@ -1,4 +1,4 @@
-//! The [gate](crate::checks) on a StatefulsetRollout, whose steps are its percentages.
+//! The [checks](crate::checks) of a StatefulsetRollout, whose steps are its percentages.
 //!
 //! A raised percent waits because the rest of the decision does not see it: [`prepare`] hands on a world whose
 //! percent is that of the step being checked.

@@ -1,0 +1,106 @@
+//! The condition `TrafficDiverged`: why requests do not flow as the step says.
+
+use super::{endpoints, is_settled, plan, problem, routing, service, share, superseded};
+use crate::front::rollout::cause::Divergence;
+use crate::front::rollout::{ConditionKind, Reconcile, StepState, WorkloadSummary};
+use crate::reason::Reason;
+use crate::traffic::{EffectiveShare, Split};
+
+const KIND: ConditionKind = ConditionKind::TrafficDiverged;
+
+/// Keeps the condition, and warns of each new cause.
+pub(super) fn report(cx: &mut Reconcile<'_>) {
+    let Some((reason, message)) = find(cx) else { return cx.status.remove_condition(KIND) };
+    let was = |kind| cx.world.status.condition(kind).is_some_and(|it| it.reason == reason);
+    if reason != Reason::RoutingPending && !was(KIND) && !was(ConditionKind::Blocked) {
+        cx.warn_once(reason, message.clone());
+    }
+    cx.status.set_condition(KIND, true, reason, message, cx.now);
+}
+
+/// The condition `Blocked`, where the step waits for a share that the stable Pods cannot carry.
+pub(crate) fn block(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
+    let (workload, index) = plan::current(cx)?;
+    plan::wanted(cx, workload, index)?;
+    let waits = cx.status.canary.as_ref()?.state >= StepState::StepTrafficRouting
+        || superseded::holds_pods(cx, workload, index);
+    find(cx).filter(|(reason, _)| waits && reason.blocks())
+}
+
+fn find(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
+    let (workload, index) = plan::current(cx)?;
+    let (split, share) = (plan::planned(cx, index)?, share::comparable(cx, workload)?);
+    let diverges =
+        share::exceeds(share, split) || (is_due(cx, split) && share::falls_short(share, split));
+    if !diverges {
+        return None;
+    }
+    let (reason, why) = problem(cx).unwrap_or_else(|| {
+        let why = cx.explain(cause(cx, workload, index, share));
+        (why.reason(), why.to_string())
+    });
+    Some((reason, format!("{}: {why}", numbers(share, split, index))))
+}
+
+/// Whether the step should have its share by now. Until then, less is no divergence.
+fn is_due(cx: &Reconcile<'_>, split: Split) -> bool {
+    let now = routing(cx);
+    match cx.status.canary.as_ref().map(|it| it.state) {
+        Some(StepState::StepMetricsAnalysis | StepState::StepPaused) => true,
+        Some(StepState::StepTrafficRouting | StepState::StepReady) => {
+            (now.split == Some(split) && is_settled(cx))
+                || now.pin.is_none()
+                || problem(cx).is_some()
+        }
+        _ => false,
+    }
+}
+
+fn cause(
+    cx: &Reconcile<'_>,
+    workload: &WorkloadSummary,
+    index: u32,
+    share: EffectiveShare,
+) -> Divergence {
+    let (service, now, ready) = (service(cx), routing(cx), endpoints::stable(cx).stable);
+    let canary_is_down = match &now.canary {
+        Some(pods) => now.split.is_some() && endpoints::canary(cx, pods) == 0,
+        None => plan::new_pods(cx, workload, index) == 0,
+    };
+    if plan::kept_pods(cx, workload, index) == 0 {
+        Divergence::NoOldPodLeft
+    } else if superseded::awaits_stable_pods(cx, workload, index) {
+        Divergence::AbandonedPods
+    } else if ready == 0 {
+        Divergence::StableDown { service }
+    } else if now.pin.is_none() {
+        Divergence::TooFewStablePods { service, ready, replicas: workload.replicas }
+    } else if canary_is_down && share.abandoned == 0 {
+        Divergence::CanaryDown
+    } else if is_undone(cx) {
+        Divergence::Undone { service }
+    } else {
+        Divergence::Pending { service }
+    }
+}
+
+/// Whether the objects have said what is recorded, and no longer do.
+fn is_undone(cx: &Reconcile<'_>) -> bool {
+    let before = &cx.world.status;
+    let was_applied = before.traffic.as_ref().is_some_and(|it| it.applied.is_some())
+        || before.condition(KIND).is_some_and(|it| it.reason == Reason::RoutingUndone);
+    was_applied && cx.world.network.as_ref().is_some_and(|it| !it.in_sync)
+}
+
+/// `the new Pods get 62% of the requests, and step 1 asks for 5%`.
+fn numbers(share: EffectiveShare, split: Split, index: u32) -> String {
+    let others =
+        [(share.abandoned, "reach an abandoned revision"), (share.failing, "reach no Pod")];
+    let others =
+        others.iter().filter(|it| it.0 > 0).map(|(part, what)| format!(", {part}% {what}"));
+    let asked = split.weight.map_or("only those that match".to_owned(), |it| format!("{it}%"));
+    let (updated, others) = (share.updated, others.collect::<Vec<_>>().concat());
+    format!(
+        "the new Pods get {updated}% of the requests{others}, and step {index} asks for {asked}"
+    )
+}

@@ -1,0 +1,58 @@
+//! Derives Events from status changes.
+
+use crate::checks;
+use crate::front::rollout::{Canary, ConditionKind, Phase, Reconcile, Status, StepState};
+use crate::reason::Reason;
+
+/// Adds the Events for the status change.
+pub(crate) fn add_notices(cx: &mut Reconcile<'_>) {
+    let (old, new) = (&cx.world.status, cx.status.clone());
+    let began = |reason: Reason| is(&new, reason) && !is(old, reason);
+    if began(Reason::Paused) {
+        cx.notify("Paused", false, new.message.clone());
+    }
+    if is(old, Reason::Paused) && is(&new, Reason::InRolling) {
+        cx.notify("Resumed", false, "Rollout resumed");
+    }
+    if began(Reason::Completed) {
+        let done = new.condition(ConditionKind::Succeeded).is_some_and(|it| it.holds);
+        let word = if done { "Completed" } else { "Canceled" };
+        cx.notify(word, false, new.message.clone());
+    }
+    if let (Some(before), Some(after)) = (&old.canary, &new.canary)
+        && approved(before, after)
+    {
+        cx.notify("Approved", false, format!("step {} is approved", before.current_step));
+    }
+    for (phase, word) in [(Phase::Disabled, "Disabled"), (Phase::Disabling, "Disabling")] {
+        if new.phase == Some(phase) && old.phase != Some(phase) {
+            cx.notify(word, false, new.message.clone());
+        }
+    }
+    cx.notices.extend(checks::notice(old.check.as_ref(), new.check.as_ref()));
+    let blocked = |status: &Status| status.condition(ConditionKind::Blocked).cloned();
+    if let Some(now) = blocked(&new).filter(|now| !now.reason.is_transient())
+        && !checks::has_own_notice(now.reason)
+        && now.reason != Reason::RevisionRejected
+        && blocked(old).is_none_or(|before| before.reason != now.reason)
+    {
+        cx.warn_once(now.reason, now.message);
+    }
+    let gone = |status: &Status| status.condition(ConditionKind::WorkloadFound).is_some();
+    if gone(&new) && !gone(old) {
+        let name = &cx.world.rollout.workload;
+        let text = format!("{name} does not exist; the release keeps its status and step");
+        cx.notify("WorkloadNotFound", true, text);
+    }
+}
+
+fn is(status: &Status, reason: Reason) -> bool {
+    status.condition(ConditionKind::Progressing).is_some_and(|it| it.reason == reason)
+}
+
+/// Somebody wrote `StepReady`, and the step is left now.
+fn approved(before: &Canary, after: &Canary) -> bool {
+    before.state == StepState::StepReady
+        && before.canary_revision == after.canary_revision
+        && (after.state != StepState::StepReady || after.current_step != before.current_step)
+}
