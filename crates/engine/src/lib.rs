@@ -20,6 +20,7 @@ pub mod notice;
 pub mod health;
 pub mod health_check;
 pub mod stranded;
+mod deadline;
 pub mod label;
 pub mod action;
 pub mod traits;

@@ -6,7 +6,7 @@
 use jiff::Timestamp;
 
 use super::cause::ReleaseCause;
-use super::clock::stuck_at;
+use super::clock::deadline;
 use super::decision::Action;
 use super::limits::bounds;
 use super::progress::{Progress, Remark};
@@ -130,7 +130,7 @@ fn is_rolling(world: &World, status: &Status, body: &TargetWorkload, now: Timest
     let serves = world.canaries.all.iter().any(|it| it.size > 0 && it.available > 0);
     let stalls = workload.create_failure.is_some()
         || (world.status.phase == Some(Phase::Finalizing)
-            && stuck_at(world, status).is_some_and(|at| at <= now));
+            && deadline(world, status).has_passed(now));
     let spare = bounds(body).map_or(0, |it| it.unavailable);
     let available = own.new.as_ref().map_or(0, |set| set.available);
     let done = own.old.iter().all(|set| set.size == 0)

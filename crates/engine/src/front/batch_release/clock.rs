@@ -10,6 +10,7 @@ use super::progress::{Progress, ProgressState};
 use super::status::{BatchState, Phase, Status};
 use super::world::{Target, World};
 use crate::action::PodAction;
+use crate::deadline::Deadline;
 use crate::health::old_pods_stop_by;
 use crate::health_check::is_unproven;
 use crate::reason::Reason;
@@ -91,7 +92,7 @@ pub(super) fn run_clock(status: &mut Status, world: &World, progress: &Progress,
         status.last_progress = Some(now);
     }
     status.last_progress = match grace_ends(world, status, now) {
-        Some(end) if stuck_at(world, status).is_none_or(|at| at > now) => Some(end),
+        Some(end) if !deadline(world, status).has_passed(now) => Some(end),
         _ => status.last_progress.min(Some(now)),
     };
 }
@@ -106,9 +107,9 @@ fn grace_ends(world: &World, status: &Status, now: Timestamp) -> Option<Timestam
     u32::try_from(unproven).is_ok_and(|pods| pods <= tolerated).then_some(end)
 }
 
-/// When the batch counts as stuck unless it makes progress.
-pub(super) fn stuck_at(world: &World, status: &Status) -> Option<Timestamp> {
-    status.last_progress?.checked_add(world.release.progress_deadline).ok()
+/// When it has passed, the batch counts as stuck.
+pub(super) fn deadline(world: &World, status: &Status) -> Deadline {
+    Deadline::new(world.release.progress_deadline, status.last_progress)
 }
 
 pub(super) fn wake(
@@ -145,7 +146,7 @@ pub(super) fn wake(
         let recovered = world.release.probation.ends(pod, min_ready);
         recovered.or(pod.ready_since?.checked_add(min_ready).ok())
     });
-    ripe.chain(stuck_at(world, status))
+    ripe.chain(deadline(world, status).due_at())
         .chain(progress.labels_due)
         .chain(world.outcome.hold_until)
         .chain(mover::timers(

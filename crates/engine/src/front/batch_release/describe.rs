@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use jiff::Timestamp;
 
 use super::cause::ReleaseCause;
-use super::clock::stuck_at;
+use super::clock::deadline;
 use super::decision::Action;
 use super::min_ready::batch_size;
 use super::progress::{Progress, ProgressState, Remark};
@@ -113,7 +113,7 @@ pub(super) fn conditions(
     let goes_on =
         matches!(remark.progress_state(), ProgressState::On | ProgressState::Rest) && !over;
     push(ConditionKind::Progressing, goes_on, remark.reason(), &status.message);
-    let stuck = stuck_at(world, status).is_some_and(|at| at <= now);
+    let stuck = deadline(world, status).has_passed(now);
     if stuck {
         let message = format!(
             "no progress for {} s: {}",

@@ -62,10 +62,7 @@ pub(super) fn begin(world: &World, now: Timestamp) -> Option<World> {
     status.desired_hash.clone_from(&rollout.desired_hash);
     status.identity.clone_from(&rollout.identity);
     status.percent_requested = Some(rollout.percent.get());
-    status.last_progress = Some(now);
-    status.progressed = 0;
-    status.paused_seconds = 0;
-    status.stopped_since = None;
+    super::clock::restart(status, 0, now);
     Some(renewed)
 }
 

@@ -7,6 +7,7 @@ use super::spec::apply_refused;
 use super::{Assessment, Phase, Status, World};
 use crate::account::{Account, Slot};
 use crate::action::PodAction;
+use crate::deadline::Deadline;
 use crate::health::Probation;
 use crate::mover::{self, MoveContext};
 use crate::reason::Reason;
@@ -19,6 +20,7 @@ const WRITE_PAUSE: SignedDuration = SignedDuration::from_millis(250);
 /// The deadline's clock runs only while the rollout waits for Pods that it moved itself, and not while those
 /// shut down within their grace period.
 pub(super) fn run_clock(
+    world: &World,
     status: &mut Status,
     context: Option<&MoveContext<'_>>,
     assessment: &Assessment,
@@ -30,17 +32,12 @@ pub(super) fn run_clock(
         (unblocked || status.phase.is_some_and(Phase::is_final)) && !assessment.phase.is_final();
     if goes_on || status.last_progress.is_none() {
         // As when a scaled set is to move more Pods: its clock starts here.
-        status.last_progress = Some(now);
-        status.progressed = 0;
-        status.paused_seconds = 0;
+        restart(status, 0, now);
     }
     // A Pod that has lost its Node must not hide the progress of the next.
     let progress = account.moved() + account.good() + account.count(|it| it.stranded && it.moved());
     if progress > status.progressed {
-        status.progressed = progress;
-        status.last_progress = Some(now);
-        status.paused_seconds = 0;
-        status.stopped_since = None;
+        restart(status, progress, now);
     }
     // A fault of service discovery holds a rollout, and must not fail it.
     let held = matches!(
@@ -55,27 +52,37 @@ pub(super) fn run_clock(
         && account.grace_ends(now).is_none()
         && assessment.phase == Phase::InProgress
         && !(held || outage);
-    match (waits, status.stopped_since) {
-        (true, Some(since)) => {
-            status.paused_seconds += now.duration_since(since).as_secs().max(0);
-            status.stopped_since = None;
-        }
-        (false, None) if !assessment.phase.is_final() => status.stopped_since = Some(now),
-        _ => {}
-    }
+    let deadline = stored(world, status);
+    store(status, if waits { deadline.resumed(now) } else { deadline.stopped(now) });
     if assessment.phase.is_final() {
         status.stopped_since = None;
     }
 }
 
-/// When the rollout is given up, if it waits that long.
-fn deadline_at(world: &World, status: &Status) -> Option<Timestamp> {
-    if status.stopped_since.is_some() {
-        return None;
+/// Sets the clock back to zero, at this count of progress.
+pub(super) fn restart(status: &mut Status, progressed: u32, now: Timestamp) {
+    status.last_progress = Some(now);
+    status.progressed = progressed;
+    status.paused_seconds = 0;
+    status.stopped_since = None;
+}
+
+/// When a clock that shows the same time would have started, had it never stood still.
+fn started_at(status: &Status) -> Option<Timestamp> {
+    status.last_progress?.checked_add(SignedDuration::from_secs(status.paused_seconds)).ok()
+}
+
+fn stored(world: &World, status: &Status) -> Deadline {
+    let running = Deadline::new(world.rollout.progress_deadline, started_at(status));
+    status.stopped_since.map_or(running, |at| running.stopped(at))
+}
+
+fn store(status: &mut Status, deadline: Deadline) {
+    let stopped = started_at(status).and_then(|at| at.checked_add(deadline.counted).ok());
+    status.stopped_since = stopped.filter(|_| deadline.running_since.is_none());
+    if let Some((resumed, stopped)) = deadline.running_since.zip(stopped) {
+        status.paused_seconds += resumed.duration_since(stopped).as_secs().max(0);
     }
-    let stood_still = SignedDuration::from_secs(status.paused_seconds);
-    let patience = world.rollout.progress_deadline.checked_add(stood_still)?;
-    status.last_progress?.checked_add(patience).ok()
 }
 
 pub(super) fn deadline(
@@ -94,7 +101,9 @@ pub(super) fn deadline(
     if assessment.phase != Phase::InProgress || assessment.action.is_some() {
         return None;
     }
-    deadline_at(world, status).filter(|at| *at <= now)?;
+    if !stored(world, status).has_passed(now) {
+        return None;
+    }
     let pod = account.problem();
     let since = pod.as_ref().and_then(|pod| pod.since());
     let cause = PhaseCause::NoProgress {
@@ -176,7 +185,7 @@ pub(super) fn wake(
     ripe.chain(next_pod)
         .chain(recovered)
         .chain(account.and_then(|account| account.grace_ends(now)))
-        .chain(deadline_at(world, status))
+        .chain(stored(world, status).due_at())
         .chain(world.outcome.hold_until)
         .chain(mover::timers(
             &world.pods,

@@ -106,7 +106,7 @@ fn step(world: &World, now: Timestamp) -> Decision {
     if let Some(why) = tried_again(world, &assessment).or_else(|| refused(world, &assessment)) {
         assessment.why = why;
     }
-    run_clock(&mut status, context.as_ref(), &assessment, now);
+    run_clock(world, &mut status, context.as_ref(), &assessment, now);
     if let Some(given_up) = deadline(world, &status, context.as_ref(), &assessment, now) {
         assessment = given_up;
     }
