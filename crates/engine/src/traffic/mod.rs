@@ -1,14 +1,27 @@
-//! Traffic routing as values: what a Rollout asks for, what its status records, and what the cluster shows.
+//! Traffic routing: its values, and the rules that keep requests from a Service without ready Pods.
 //!
-//! The front of `Rollout` changes the recorded [`Routing`] one part at a time. The Services and routes are
-//! then made to say just that, whenever they say something else.
+//! `status.traffic` holds the desired [`Routing`]: the pin, the canary Service's Pods and the split. A front
+//! changes it one part at a time. The operator patches the Services and routes to match it, which also repairs
+//! drift. A change is in effect once the objects say it, the Gateway has confirmed it and the grace period has
+//! passed. Those times are in the status, so a restart skips no wait.
+//!
+//! `status.trafficShare` holds the fact. [`EffectiveShare`] computes it from the observed [`Network`] alone.
+//!
+//! The rules are methods of `Routes`, in `opening` and `closing`. They take numbers and labels, and no
+//! resource, so any front can use them. The front decides which one applies.
 
+mod routes;
+mod endpoints;
+mod opening;
+mod closing;
 mod share;
 
 use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
 
+pub(crate) use self::endpoints::{StablePods, can_carry_all};
+pub(crate) use self::routes::{GatewayPatience, Routes, RoutingWait};
 pub use self::share::{EffectiveShare, Side};
 use crate::names::names;
 use crate::reason::Reason;
@@ -101,6 +114,9 @@ pub struct Split {
 impl Split {
     /// No request at all.
     pub const CLOSED: Self = Self::share(0);
+
+    /// Every request.
+    pub(crate) const ALL: Self = Self::share(100);
 
     /// A plain share.
     pub const fn share(weight: u8) -> Self {

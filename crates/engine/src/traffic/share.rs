@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{CanaryPods, Network, Routing};
+use super::{CanaryPods, Network, Routing, Split};
 
 /// A revision's part in a release.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -97,6 +97,18 @@ impl EffectiveShare {
             matches_of: split.and_then(|it| it.rules_of),
             unverified: network.unverified || network.unconfirmed.is_some(),
         }
+    }
+
+    /// Whether requests go anywhere that `split` does not allow.
+    pub(crate) fn exceeds(self, split: Split) -> bool {
+        self.updated > split.percent() || self.abandoned > 0 || self.failing > 0
+    }
+
+    /// Whether the updated Pods lack requests that `split` gives them.
+    pub(crate) fn falls_short(self, split: Split) -> bool {
+        // A share of 0% may have no route to carry its rules.
+        self.updated < split.percent()
+            || (self.matches_of != split.rules_of && split.weight != Some(0))
     }
 }
 

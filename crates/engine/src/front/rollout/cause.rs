@@ -29,6 +29,8 @@ causes! {
         "Rollout progressing has been completed";
     Cancelled => Reason::Completed,
         "Rollout progressing has been canceled";
+    Disabled => Reason::Disabled,
+        "Rollout is disabled";
 }
 
 causes! {

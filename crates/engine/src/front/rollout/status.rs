@@ -228,6 +228,11 @@ impl Status {
         self.conditions.iter().find(|condition| condition.kind == kind)
     }
 
+    /// The condition `Blocked`, if it names a problem that keeps any release from running.
+    pub(super) fn obstacle(&self) -> Option<&Condition> {
+        self.condition(ConditionKind::Blocked).filter(|it| !it.reason.blocks())
+    }
+
     /// Sets a condition. A changed condition moves to the end; an unchanged one stays in place.
     pub(super) fn set_condition(
         &mut self,

@@ -17,7 +17,7 @@ use crate::reason::Reason;
 use crate::rejection::Rejection;
 use crate::rollback::OnFailure;
 use crate::traffic::{Network, TrafficSpec};
-use crate::world::Uid;
+use crate::world::{Pod, Uid};
 
 use super::status::Status;
 use super::{NodeCoverage, WorkloadSummary};
@@ -54,6 +54,13 @@ pub struct World {
 }
 
 impl World {
+    /// The workload's Pods of every revision.
+    pub(super) fn pods(&self) -> impl Iterator<Item = &Pod> {
+        self.workload
+            .iter()
+            .flat_map(|it| it.updated_pods.pods.iter().chain(&it.updated_pods.others))
+    }
+
     /// The rejection, if the workload has the rejected template.
     pub fn stored_rejected(&self) -> Option<&Rejected> {
         self.rejected.as_ref().filter(|it| it.stored)

@@ -4,8 +4,7 @@
 //! an accident, and the old template would be held and released as a new change.
 
 use super::change;
-use crate::front::rollout::{Action, Flow, Phase, Reconcile, WorkloadSummary};
-use crate::reason::Reason;
+use crate::front::rollout::{Action, Flow, Phase, Reconcile, Stage, WorkloadSummary};
 
 /// Cancels the aborted release; `None` if there is nothing to do about an abort.
 pub(super) fn follow(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
@@ -18,8 +17,7 @@ pub(super) fn follow(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Opti
     }
     let before = cx.status.canary.as_ref().map(|canary| canary.stable_revision.as_str());
     let mut stable = before.into_iter().chain(cx.status.history.stable());
-    let reason = cx.stage();
     // Any other template is a new change and is held, whatever the annotation says.
     let rolled_back = stable.any(|revision| workload.is_at(revision));
-    (rolled_back && reason != Some(Reason::Cancelling)).then(|| change::rolled_back(cx, workload))
+    (rolled_back && cx.stage() != Stage::Cancelling).then(|| change::rolled_back(cx, workload))
 }

@@ -5,7 +5,7 @@
 use super::change;
 use crate::front::Style;
 use crate::front::rollout::cause::Progress;
-use crate::front::rollout::{Flow, Reconcile};
+use crate::front::rollout::{Flow, Reconcile, Stage};
 use crate::reason::Reason;
 
 /// Holds a new template; `None` if the release can start over.
@@ -19,10 +19,9 @@ pub(super) fn hold_third_version(cx: &mut Reconcile<'_>) -> Option<Flow> {
 /// The condition `Blocked` of a held third version.
 pub(crate) fn block(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
     let workload = cx.workload().filter(|it| change::changed(cx, it) && !it.in_rollback)?;
-    let stage = cx.stage();
     let ends = cx.world.rollout.deleted || cx.world.rollout.disabled;
     let released = &cx.status.canary.as_ref()?.canary_revision;
-    (has_begun(cx) && stage == Some(Reason::InRolling) && !ends).then(|| {
+    (has_begun(cx) && cx.stage() == Stage::Rolling && !ends).then(|| {
         let text = format!(
             "{} is now at revision {}, which gets no Pods during the release of {released}: roll back and \
              apply it again, or return to the template of the release",

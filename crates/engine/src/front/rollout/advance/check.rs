@@ -5,7 +5,7 @@ use crate::analysis::Verdict;
 use crate::checks::{CheckStatus, Release};
 use crate::front::rollout::cause::{Awaited, StepActivity};
 use crate::front::rollout::{
-    Flow, Pause, Phase, Reconcile, Step, StepState, UpdatedPods, WorkloadSummary,
+    Flow, Pause, Reconcile, Step, StepState, UpdatedPods, WorkloadSummary,
 };
 use crate::reason::Reason;
 
@@ -19,34 +19,19 @@ pub(super) fn holds_step(cx: &Reconcile<'_>) -> bool {
     open(cx).is_some_and(|check| !check.is_cleared_in(cx.world.status.check.as_ref()))
 }
 
-/// Takes in the latest look. It comes first, because a failure must also stop a workload that is too busy to be
-/// observed.
-pub(crate) fn read(cx: &mut Reconcile<'_>) {
-    let (checks, now) = (&cx.world.checks, cx.now);
-    if cx.status.check.is_none() {
-        cx.status.check = recall(cx);
-    }
-    let over = cx.seen_workload().filter(|it| change::changed(cx, it) || goes_back(cx, it));
-    let returning = over.map(|workload| is_returning(cx, workload));
-    let Some(check) = &mut cx.status.check else { return };
-    check.follow(checks, now);
-    if let Some(returning) = returning {
-        check.close(returning, now);
-    }
-}
-
 /// Whether the template is one that ran before.
-pub(super) fn goes_back(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> bool {
+pub(crate) fn goes_back(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> bool {
     let stable = cx.status.canary.iter().map(|canary| &canary.stable_revision);
     workload.in_rollback || stable.chain(&cx.status.history.finished).any(|it| workload.is_at(it))
 }
 
-fn is_returning(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> bool {
+/// Whether Pods are still on their way back to such a template.
+pub(crate) fn is_returning(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> bool {
     workload.old > 0 && goes_back(cx, workload)
 }
 
 /// The checks of a release whose status has lost them: in a restore, or to a tool that does not know the field.
-pub(super) fn recall(cx: &Reconcile<'_>) -> Option<CheckStatus> {
+pub(crate) fn recall(cx: &Reconcile<'_>) -> Option<CheckStatus> {
     let stored = cx.world.evidence.checkpoint.as_ref()?.check.as_ref()?;
     let release = checked(cx, cx.workload()?).filter(|it| it.revision == stored.revision)?;
     CheckStatus::restore(stored, &cx.world.checks.request, &release, cx.now)
@@ -216,10 +201,8 @@ pub(super) fn hold_pods(
 }
 
 /// Stops the looks while the release stands still for another reason, and closes them with it.
-pub(crate) fn note(cx: &mut Reconcile<'_>) {
-    let stage = cx.stage();
-    let rolls = cx.status.phase == Some(Phase::Progressing)
-        && matches!(stage, Some(Reason::InRolling | Reason::Paused));
+pub(super) fn pause_or_close(cx: &mut Reconcile<'_>) {
+    let rolls = cx.is_in_steps();
     let returning = cx.seen_workload().map(|workload| is_returning(cx, workload));
     // Every scaling leaves the workload unobserved for a moment, in which nothing new is known.
     let unobserved = cx.workload().is_some_and(|workload| !workload.is_observed());

@@ -1,14 +1,13 @@
 //! Ends a release and hands the workload back.
 //!
-//! Traffic leaves the Pods that are going to go. Then the BatchRelease hands the workload back and is then deleted. The mark is removed last; until then the
-//! webhook holds user changes.
+//! Traffic leaves the Pods that are going to go. Then the BatchRelease hands the workload back and is
+//! deleted. The mark is removed last; until then the webhook holds user changes.
 
 use super::{change, release, traffic};
 use crate::front::rollout::cause::Awaited;
 use crate::front::rollout::{
-    Action, ConditionKind, Finalising, Phase, Policy, Reconcile, ReleasePhase, Status, StepState,
+    Action, Finalising, Phase, Policy, Reconcile, ReleasePhase, Stage, StepState,
 };
-use crate::reason::Reason;
 
 /// Why the workload is handed back.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -67,14 +66,15 @@ pub(super) fn hand_back(cx: &mut Reconcile<'_>, why: FinaliseCause) -> bool {
 
 /// Drops what the status still says of a step that was cut short. Its number stays, to show how far the
 /// release came.
-pub(crate) fn close_step(status: &mut Status) {
-    let over = matches!(status.phase, Some(Phase::Healthy | Phase::Disabled));
-    let stage = status.condition(ConditionKind::Progressing).map(|it| it.reason);
-    let Some(canary) = &mut status.canary else { return };
+pub(super) fn close_step(cx: &mut Reconcile<'_>) {
+    let over = matches!(cx.status.phase, Some(Phase::Healthy | Phase::Disabled));
+    let stage = cx.stage();
+    let Some(canary) = &mut cx.status.canary else { return };
     if over && canary.state != StepState::Completed {
+        cx.cut_short = Some(canary.state);
         (canary.state, canary.next_step) = (StepState::Completed, -1);
         canary.message.clear();
-    } else if stage == Some(Reason::Cancelling) {
+    } else if stage == Stage::Cancelling {
         canary.message.clear();
     }
 }

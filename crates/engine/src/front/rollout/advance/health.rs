@@ -43,8 +43,17 @@ pub fn probation(rollout: &RolloutInput, canary: &Canary) -> Probation {
     }
 }
 
-/// Whether the updated Pods keep the release from going on. If so, records why.
+/// Whether the updated Pods keep the release from going on. If so, it waits for them.
 pub(super) fn holds(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> bool {
+    let holds = judge(cx, workload);
+    if holds {
+        cx.wait(Awaited::Health);
+    }
+    holds
+}
+
+/// Whether the updated Pods are unhealthy. If so, records why, but starts no deadline.
+pub(super) fn judge(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> bool {
     let Some(canary) = &cx.status.canary else { return false };
     // A Pod older than the pause has had its time to start. An approval doesn't change that.
     let blocked = cx.status.condition(ConditionKind::Blocked);
@@ -58,7 +67,6 @@ pub(super) fn holds(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> bool 
         })
     });
     let Some(hold) = hold else { return false };
-    cx.wait(Awaited::Health);
     cx.wake_at(cx.now.checked_add(RECHECK).ok());
     cx.unhealthy = Some(hold);
     true

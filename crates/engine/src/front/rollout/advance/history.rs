@@ -5,7 +5,7 @@ use crate::front::rollout::{ConditionKind, Phase, Reconcile, Status, World};
 
 /// Records the revision of the template. It has finished when its release succeeded, or when every Pod runs
 /// it outside a release.
-pub(crate) fn record(cx: &mut Reconcile<'_>) {
+pub(super) fn record(cx: &mut Reconcile<'_>) {
     let Some(workload) = cx.workload().filter(|workload| workload.is_observed()) else { return };
     if cx.world.stored_rejected().is_some() {
         return;

@@ -52,8 +52,8 @@ pub(super) fn failure(cx: &mut Reconcile<'_>) -> Option<String> {
 }
 
 /// Remembers the number of Nodes between releases, where nothing else would tell of a loss.
-pub(crate) fn record(cx: &mut Reconcile<'_>) {
-    let at_rest = cx.status.phase == Some(Phase::Healthy) && cx.action.is_none();
+pub(super) fn record(cx: &mut Reconcile<'_>) {
+    let at_rest = cx.status.phase == Some(Phase::Healthy) && cx.proposals.are_only_housekeeping();
     if let Some(workload) = cx.seen_workload().filter(|it| at_rest && !it.marked) {
         cx.status.stable_nodes = cx.world.coverage.by_count.then_some(workload.replicas);
     }

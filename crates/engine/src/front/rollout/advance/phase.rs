@@ -5,6 +5,7 @@ use super::{
     withheld,
 };
 use crate::analysis::Verdict;
+use crate::deadline::Deadline;
 use crate::explain::{Explain, Explanation};
 use crate::front::Style;
 use crate::front::rollout::cause::{Obstacle, Progress};
@@ -17,10 +18,10 @@ use crate::world::ObjectName;
 
 /// The message while there is no workload.
 const NOT_FOUND: &str = "Workload Not Found";
-pub(super) const HEALTHY: &str = "rollout is healthy";
+pub(crate) const HEALTHY: &str = "rollout is healthy";
 
 /// Where the Rollout goes from here.
-pub(crate) fn next(cx: &mut Reconcile<'_>) -> Flow {
+pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
     let rollout = &cx.world.rollout;
     let seen = cx.seen_workload();
     if let Some(workload) = seen {
@@ -65,20 +66,20 @@ pub(crate) fn next(cx: &mut Reconcile<'_>) -> Flow {
         };
     }
     if let Some(obstacle) = obstacle(cx) {
-        cx.report(ConditionKind::Blocked, true, &obstacle);
+        cx.declare(ConditionKind::Blocked, true, &obstacle);
         return Flow::Rest;
     }
     if !withheld::catch_up(cx) {
         return Flow::Rest;
     }
-    let blocked = cx.status.condition(ConditionKind::Blocked);
-    let blocked = blocked.is_some_and(|it| !it.reason.blocks());
+    let blocked = cx.status.obstacle().is_some();
     if blocked {
         cx.status.remove_condition(ConditionKind::Blocked);
     }
     let Some(workload) = cx.workload() else { return missing(cx, phase) };
     if blocked || was_missing {
-        restore_message(cx, phase);
+        // The problem that replaced the message is gone.
+        cx.status.message = cx.progress_message().unwrap_or(HEALTHY).to_owned();
     }
     if protection::label_first(cx, workload, phase) {
         return cx.act(Action::Label);
@@ -86,10 +87,8 @@ pub(crate) fn next(cx: &mut Reconcile<'_>) -> Flow {
     if seen.is_none() {
         // A workload whose partition changes every second is rarely fully observed, but must still be
         // stoppable.
-        let rolls = cx.status.condition(ConditionKind::Progressing);
-        let rolls = rolls.is_some_and(|it| matches!(it.reason, Reason::InRolling | Reason::Paused));
         let checks_hold = check::open(cx).is_some_and(|it| it.verdict <= Verdict::Inconclusive);
-        let stop = (rollout.paused || checks_hold) && rolls && phase == Phase::Progressing;
+        let stop = (rollout.paused || checks_hold) && cx.is_in_steps();
         return if stop { release::pause(cx) } else { Flow::Rest };
     }
     if let Some(flow) = abort::follow(cx, workload) {
@@ -109,12 +108,6 @@ pub(crate) fn next(cx: &mut Reconcile<'_>) -> Flow {
         Phase::Progressing => progress::next(cx, workload),
         Phase::Terminating | Phase::Disabling => Flow::Rest,
     }
-}
-
-/// Says that somebody else drives this Rollout, and leaves all else as it is.
-pub(crate) fn stand_aside(cx: &mut Reconcile<'_>, manager: &str) {
-    let why = cx.explain(Obstacle::OtherManager { holder: manager.to_owned() }).with_remedy();
-    cx.status.set_condition(ConditionKind::Blocked, true, why.reason(), why.to_string(), cx.now);
 }
 
 /// A problem that the user must fix first.
@@ -166,11 +159,19 @@ fn missing(cx: &mut Reconcile<'_>, phase: Phase) -> Flow {
     Flow::Rest
 }
 
-/// Restores the message once the problem that replaced it is gone.
-fn restore_message(cx: &mut Reconcile<'_>, phase: Phase) {
-    let release = cx.status.condition(ConditionKind::Progressing);
-    let release = release.filter(|_| phase == Phase::Progressing);
-    cx.status.message = release.map_or(HEALTHY, |condition| &condition.message).to_owned();
+/// How long a missing workload may be yet to come, since tools apply objects in any order.
+pub(crate) fn workload_deadline(cx: &Reconcile<'_>) -> Deadline {
+    let missing = cx.status.condition(ConditionKind::WorkloadFound);
+    Deadline::new(cx.world.rollout.progress_deadline, missing.map(|it| it.since))
+}
+
+/// Requeues for the moment at which a missing workload is reported as a failure.
+pub(super) fn wake_when_overdue(cx: &mut Reconcile<'_>) {
+    let active =
+        matches!(cx.status.phase, Some(Phase::Initial | Phase::Healthy | Phase::Progressing));
+    if active && cx.status.obstacle().is_none() {
+        cx.wake_at(workload_deadline(cx).due_at().filter(|at| *at > cx.now));
+    }
 }
 
 /// Generation and id may change while the revision stays. A rollback keeps its id to the end, even with
@@ -234,7 +235,7 @@ fn healthy(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
         }
         // At the same generation the revision only has another name, as after a migration.
         if workload.generation > canary.observed_workload_generation {
-            protection::report_skipped_steps(cx, workload);
+            protection::warn_of_skipped_steps(cx, workload);
         }
     }
     change::adopt_template(cx, workload);
@@ -250,12 +251,10 @@ fn disable(cx: &mut Reconcile<'_>) -> Flow {
     if !finalise::hand_back(cx, finalise::FinaliseCause::Disabled) {
         return Flow::Rest;
     }
-    let message = "Rollout is disabled";
-    if cx.status.condition(ConditionKind::Progressing).is_some_and(|c| c.holds) {
-        let (kind, reason) = (ConditionKind::Progressing, Reason::Disabled);
-        cx.status.set_condition(kind, false, reason, message, cx.now);
+    if cx.stage().is_under_way() {
+        cx.set_progress(Progress::Disabled);
     }
-    cx.enter(Phase::Disabled, message)
+    cx.enter(Phase::Disabled, "Rollout is disabled")
 }
 
 fn terminate(cx: &mut Reconcile<'_>) -> Flow {
@@ -269,14 +268,4 @@ fn terminate(cx: &mut Reconcile<'_>) -> Flow {
     let reason = if done { Reason::Completed } else { Reason::InTerminating };
     cx.status.set_condition(ConditionKind::Terminating, !done, reason, message, cx.now);
     if done { cx.act(Action::RemoveFinalizer) } else { Flow::Rest }
-}
-
-/// Housekeeping that can wait until the Rollout is idle.
-pub(crate) fn upkeep(cx: &mut Reconcile<'_>) {
-    let rollout = &cx.world.rollout;
-    let stale = rollout.marked_hash.as_ref() != Some(&rollout.hash);
-    let ours = rollout.finalizer && !rollout.deleted && rollout.steps.is_ok();
-    if cx.action.is_none() && ours && stale {
-        cx.action = Some(Action::UpdatePlanHash);
-    }
 }

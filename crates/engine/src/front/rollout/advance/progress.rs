@@ -1,27 +1,27 @@
-//! Advances a release according to the reason of its Progressing condition.
+//! Advances a release through its stages.
 
 use super::finalise::{self, FinaliseCause};
 use super::{change, check, health, lost_nodes, release, restore, step, stranded, surge, traffic};
 use crate::front::Style;
 use crate::front::rollout::cause::{Awaited, Progress};
 use crate::front::rollout::{
-    Action, Canary, ConditionKind, Flow, Phase, Reconcile, ReleasePhase, StepState, WorkloadSummary,
+    Action, Canary, ConditionKind, Flow, Phase, Reconcile, ReleasePhase, Stage, StepState,
+    WorkloadSummary,
 };
 use crate::reason::Reason;
 
 /// Where the release goes from here.
 pub(super) fn next(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
-    let before = cx.stage();
-    match before {
-        Some(Reason::Initializing) => initialise(cx, workload),
-        Some(Reason::Finalising) => complete(cx, workload),
-        Some(Reason::Cancelling) => cancel(cx, workload),
-        Some(Reason::Completed) => {
+    match cx.stage() {
+        Stage::Initializing => initialise(cx, workload),
+        Stage::Finalising => complete(cx, workload),
+        Stage::Cancelling => cancel(cx, workload),
+        Stage::Completed => {
             cx.status.phase = Some(Phase::Healthy);
             Flow::Again
         }
         _ if cx.status.canary.is_none() => cx.go_on(Progress::Initializing),
-        _ => roll(cx, workload, before == Some(Reason::Paused)),
+        Stage::Rolling | Stage::Paused | Stage::Idle | Stage::Unknown => roll(cx, workload),
     }
 }
 
@@ -67,7 +67,7 @@ pub(super) fn first_step(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> Cana
 }
 
 /// Goes through the steps, unless something else has come.
-fn roll(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, was_paused: bool) -> Flow {
+fn roll(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
     release::read(cx, workload);
     if let Some(flow) = change::detect(cx, workload) {
         return flow;
@@ -81,13 +81,12 @@ fn roll(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, was_paused: bool) ->
     check::follow(cx, workload);
     if cx.world.rollout.paused {
         cx.set_progress(Progress::Paused);
-        surge::report(cx, workload);
-        health::holds(cx, workload);
+        surge::count(cx, workload);
         // A paused release reports unhealthy Pods, but has no deadline.
-        cx.waits = None;
+        health::judge(cx, workload);
         return release::pause(cx);
     }
-    if was_paused {
+    if cx.stage() == Stage::Paused {
         return cx.go_on(Progress::Rolling);
     }
     if let Some(flow) = lost_nodes::hold(cx, workload) {

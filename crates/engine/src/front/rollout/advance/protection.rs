@@ -1,11 +1,9 @@
-//! Keeps changes held when the webhook misses them, and warns when it is going to.
+//! Keeps changes held when the webhook misses them.
 //!
 //! The API server only calls the webhook for labelled workloads. Another writer can remove that label, and an
 //! operator may run without a webhook. Holding a change therefore never waits for the label.
 
-use crate::explain::Explanation;
-use crate::front::rollout::cause::UnheldCause;
-use crate::front::rollout::{Action, ConditionKind, Flow, Phase, Reconcile, WorkloadSummary};
+use crate::front::rollout::{Action, Flow, Phase, Reconcile, WorkloadSummary};
 
 /// Whether the label has to be written before anything else happens.
 pub(super) fn label_first(cx: &Reconcile<'_>, workload: &WorkloadSummary, phase: Phase) -> bool {
@@ -14,15 +12,6 @@ pub(super) fn label_first(cx: &Reconcile<'_>, workload: &WorkloadSummary, phase:
     let starting = matches!(phase, Phase::Initial | Phase::Disabled) && !cx.world.label_contested;
     // A late hold could stop a Recreate at zero Pods. Only the webhook can refuse that change.
     !workload.labelled && (starting || workload.recreates)
-}
-
-/// Restores a removed label when there is nothing more urgent to write.
-pub(crate) fn restore_label(cx: &mut Reconcile<'_>) {
-    let active = matches!(cx.status.phase, Some(Phase::Healthy | Phase::Progressing));
-    let missing = cx.managed_workload().is_some_and(|it| !it.labelled && it.unsupported.is_none());
-    if cx.action.is_none() && active && missing && !cx.world.rollout.deleted {
-        cx.action = Some(Action::Label);
-    }
 }
 
 /// Whether a write replaced the template during a release and removed the hold with it.
@@ -49,7 +38,7 @@ pub(super) fn hold_late(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> F
 }
 
 /// Reports a change that reached every Pod before the operator saw it.
-pub(super) fn report_skipped_steps(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
+pub(super) fn warn_of_skipped_steps(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
     let rollout = &cx.world.rollout;
     let text = format!(
         "a change of {} was not held and skipped all steps: none of its {} Pods runs the previous version; \
@@ -57,33 +46,4 @@ pub(super) fn report_skipped_steps(cx: &mut Reconcile<'_>, workload: &WorkloadSu
         rollout.workload, workload.replicas, rollout.name, rollout.namespace
     );
     cx.notify("ChangeNotHeld", true, text);
-}
-
-/// Maintains the condition `ChangesHeld`, which is either false or absent.
-pub(crate) fn report(cx: &mut Reconcile<'_>) {
-    let kind = ConditionKind::ChangesHeld;
-    let Some(gap) = gap(cx) else {
-        cx.status.remove_condition(kind);
-        return;
-    };
-    let (reason, message) = (gap.reason(), gap.to_string());
-    if cx.status.condition(kind).is_none_or(|before| before.reason != reason) {
-        cx.notify(reason.name(), true, message.clone());
-    }
-    cx.status.set_condition(kind, false, reason, message, cx.now);
-}
-
-/// Why the next change may reach more Pods than the first step allows.
-fn gap(cx: &Reconcile<'_>) -> Option<Explanation<UnheldCause>> {
-    let rollout = &cx.world.rollout;
-    let workload = rollout.workload.clone();
-    if rollout.disabled || rollout.deleted || cx.status.phase.is_none() {
-        return None;
-    }
-    if !cx.world.settings.webhook {
-        return Some(cx.explain(UnheldCause::NoWebhook { workload }).with_remedy());
-    }
-    cx.world
-        .label_contested
-        .then(|| cx.explain(UnheldCause::LabelRemoved { workload }).with_remedy())
 }

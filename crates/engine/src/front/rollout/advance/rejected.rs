@@ -3,10 +3,7 @@
 //! The webhook stores its template under a plain hold. There is no BatchRelease then, so routes and autoscalers
 //! stay as the user has them.
 
-use super::phase;
-use crate::front::rollout::{Action, ConditionKind, Flow, Phase, Reconcile, World};
-use crate::reason::Reason;
-use crate::rejection::Rejection;
+use crate::front::rollout::{Action, Flow, Phase, Priority, Reconcile, World};
 
 /// Puts the stable template back where the hold no longer protects the Pods, or is about to end.
 pub(super) fn withdraw(cx: &mut Reconcile<'_>) -> Option<Flow> {
@@ -24,7 +21,7 @@ pub(super) fn withdraw(cx: &mut Reconcile<'_>) -> Option<Flow> {
 }
 
 /// Maintains `status.rejected`, and ends the rejection when a person changes `changeID`.
-pub(crate) fn note(cx: &mut Reconcile<'_>) {
+pub(super) fn follow(cx: &mut Reconcile<'_>) {
     let World { rollout, status: before, rejected, .. } = cx.world;
     let rejected = rejected.as_ref().filter(|_| !rollout.deleted && !rollout.disabled);
     cx.status.rejected = rejected.map(|it| it.rejection.clone());
@@ -35,38 +32,8 @@ pub(crate) fn note(cx: &mut Reconcile<'_>) {
     if retried {
         // Whoever waits for this generation must not read the failure as its result.
         cx.status.observed_generation = before.observed_generation;
-        cx.action.get_or_insert(Action::Retry);
+        cx.propose(Priority::Retry, Action::Retry);
     } else {
         cx.status.rejected_change_id = rejected.and_then(|it| it.change_id.clone());
     }
-    report(cx);
-}
-
-fn report(cx: &mut Reconcile<'_>) {
-    let reason = Reason::RevisionRejected;
-    let says = |kind| cx.world.status.condition(kind).is_some_and(|it| it.reason == reason);
-    let (was_blocked, was_told) = (says(ConditionKind::Blocked), says(ConditionKind::Stalled));
-    if cx.status.condition(ConditionKind::Blocked).is_some_and(|it| !it.reason.blocks()) {
-        // An obstacle has put its own message there.
-        return;
-    }
-    let held = message(cx);
-    if let Some(text) = held.as_ref().filter(|_| !was_told) {
-        cx.warn_once(reason, text);
-    }
-    if cx.status.phase == Some(Phase::Healthy) && (held.is_some() || was_blocked) {
-        cx.status.message = held.unwrap_or_else(|| phase::HEALTHY.to_owned());
-    }
-}
-
-/// What to say while the revision is held.
-pub(crate) fn message(cx: &Reconcile<'_>) -> Option<String> {
-    let active = matches!(cx.status.phase, Some(Phase::Healthy | Phase::Progressing));
-    cx.status.rejected.as_ref().filter(|it| it.held && active).map(Rejection::message)
-}
-
-/// The condition `Blocked`. A rollback that is under way is not blocked.
-pub(crate) fn block(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
-    let text = message(cx).filter(|_| cx.status.phase == Some(Phase::Healthy))?;
-    Some((Reason::RevisionRejected, text))
 }

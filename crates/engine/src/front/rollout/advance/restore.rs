@@ -6,7 +6,9 @@
 use super::{change, check, progress, release};
 use crate::checkpoint::{Checkpoint, UnfinishedRelease};
 use crate::front::rollout::cause::{NoStable, Progress};
-use crate::front::rollout::{Canary, ConditionKind, Flow, Phase, Reconcile, WorkloadSummary};
+use crate::front::rollout::{
+    Canary, ConditionKind, Flow, Phase, Reconcile, Stage, WorkloadSummary,
+};
 use crate::reason::Reason;
 use crate::remedy::Remedy;
 
@@ -39,7 +41,7 @@ pub(super) fn resume(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Opti
             initial_replicas: workload.replicas,
         };
         go_on(cx, workload, unfinished);
-        report(cx, NoStable::Unknown, Some(Remedy::NameTarget));
+        record_doubt(cx, NoStable::Unknown, Some(Remedy::NameTarget));
     }
     // The workload was read without knowing the stable revision.
     cx.wake_at(Some(cx.now));
@@ -63,7 +65,7 @@ fn go_on(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, unfinished: Unfinis
     cx.set_progress(Progress::Rolling);
 }
 
-fn report(cx: &mut Reconcile<'_>, cause: NoStable, remedy: Option<Remedy>) {
+fn record_doubt(cx: &mut Reconcile<'_>, cause: NoStable, remedy: Option<Remedy>) {
     let why = cx.explain(cause).remedy(remedy);
     let kind = ConditionKind::StableRevisionKnown;
     cx.status.set_condition(kind, false, why.reason(), why.to_string(), cx.now);
@@ -89,24 +91,19 @@ pub(super) fn await_target(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -
 /// A new template is a target too. Its release has no way back, since no revision is known to be good.
 pub(super) fn accept_template(cx: &mut Reconcile<'_>) {
     if unknown(cx).is_some() {
-        report(cx, NoStable::NoWayBack, None);
+        record_doubt(cx, NoStable::NoWayBack, None);
     }
 }
 
 /// Removes the condition `StableRevisionKnown` when its release ends.
-pub(crate) fn note(cx: &mut Reconcile<'_>) {
-    if cx.status.phase != Some(Phase::Progressing) || is_cancelling(cx) {
+pub(super) fn forget_doubt(cx: &mut Reconcile<'_>) {
+    if cx.status.phase != Some(Phase::Progressing) || cx.stage() == Stage::Cancelling {
         cx.status.remove_condition(ConditionKind::StableRevisionKnown);
     }
 }
 
-fn is_cancelling(cx: &Reconcile<'_>) -> bool {
-    let progressing = cx.status.condition(ConditionKind::Progressing);
-    progressing.is_some_and(|it| it.reason == Reason::Cancelling)
-}
-
 /// The checkpoint to write, if the stored one is behind the status.
-pub(crate) fn checkpoint(cx: &Reconcile<'_>) -> Option<Checkpoint> {
+pub(super) fn checkpoint(cx: &Reconcile<'_>) -> Option<Checkpoint> {
     let workload = cx.workload().filter(|it| it.is_observed() && !cx.world.rollout.deleted)?;
     let canary = cx.status.canary.as_ref()?;
     let initial_replicas = cx.release().and_then(|it| it.baseline).map(|it| it.replicas);
@@ -114,7 +111,7 @@ pub(crate) fn checkpoint(cx: &Reconcile<'_>) -> Option<Checkpoint> {
         revision: canary.canary_revision.clone(),
         stable: canary.stable_revision.clone(),
         // A rollback at once needs no approval.
-        step: if is_cancelling(cx) { cx.step_count() } else { canary.current_step },
+        step: if cx.stage() == Stage::Cancelling { cx.step_count() } else { canary.current_step },
         initial_replicas: initial_replicas
             .or(cx.status.inherited_replicas)
             .unwrap_or(workload.replicas),

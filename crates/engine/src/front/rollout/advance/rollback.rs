@@ -1,19 +1,19 @@
 //! `onFailure: RollBack`: aborts a release that is stuck in one of its steps, has failed a check or has lost
 //! Nodes.
 
-use super::{check, health, lost_nodes, stall};
+use super::{check, deadline, health, lost_nodes};
 use crate::checks::CheckStatus;
 use crate::front::rollout::cause::Awaited;
-use crate::front::rollout::{Action, ConditionKind, Reconcile};
+use crate::front::rollout::{Action, ConditionKind, Priority, Reconcile, Stage};
 use crate::reason::Reason;
 use crate::rejection::Rejection;
 
-/// Asks for the rollback when it is due, and maintains the condition `RolledBack`.
-pub(crate) fn decide(cx: &mut Reconcile<'_>) {
+/// Proposes the rollback when it is due, and maintains the condition `RolledBack`.
+pub(super) fn propose(cx: &mut Reconcile<'_>) {
     let kind = ConditionKind::RolledBack;
     match cx.stage() {
-        Some(Reason::InRolling) => {}
-        Some(Reason::Initializing | Reason::Finalising) => return cx.status.remove_condition(kind),
+        Stage::Rolling => {}
+        Stage::Initializing | Stage::Finalising => return cx.status.remove_condition(kind),
         _ => return,
     }
     let failed = check::open(cx).filter(|check| cx.checking && check.has_failed());
@@ -27,16 +27,16 @@ pub(crate) fn decide(cx: &mut Reconcile<'_>) {
     if failed.is_none() && health::is_recovering(cx, workload) {
         return cx.wake_at(cx.now.checked_add(health::RECHECK).ok());
     }
-    if cx.status.condition(kind).is_none() {
+    let is_first = cx.status.condition(kind).is_none();
+    if is_first {
         let message = format!("automatic rollback to revision {stable}: {cause}");
         cx.notify(Reason::RolledBack.name(), true, message.clone());
         cx.status.set_condition(kind, true, Reason::RolledBack, message, cx.now);
-    } else if failed.is_some() && cx.action.is_some() {
-        // The first try has not got through, so the batch is stopped before the next.
-        return;
     }
     let rejection = Rejection::new(&workload.update_revision, &cause, cx.now);
-    cx.action = Some(Action::RollBack(Some(rejection)));
+    let priority =
+        if is_first || failed.is_none() { Priority::Rollback } else { Priority::RepeatedRollback };
+    cx.propose(priority, Action::RollBack(Some(rejection)));
 }
 
 /// How the release has missed its deadline, if it has.
@@ -49,7 +49,7 @@ fn stuck(cx: &Reconcile<'_>) -> Option<String> {
         Awaited::Batch { .. } => {
             let release = cx.release()?;
             // Its own deadline starts afresh after a hold. A stall rests on the Pods themselves.
-            let resumed = release.last_progress.is_some() && stall::counted(cx).is_positive();
+            let resumed = release.last_progress.is_some() && deadline::counted(cx).is_positive();
             release.stuck || resumed
         }
         _ => false,

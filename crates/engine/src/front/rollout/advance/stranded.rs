@@ -1,10 +1,9 @@
-//! [Stranded](crate::stranded) Pods at the end of a release, and the condition that names them.
+//! [Stranded](crate::stranded) Pods at the end of a release.
 
 use super::health;
 use crate::explain::StrandedPods;
 use crate::front::rollout::cause::Awaited;
-use crate::front::rollout::{ConditionKind, Flow, Phase, Reconcile, UpdatedPods, WorkloadSummary};
-use crate::reason::Reason;
+use crate::front::rollout::{Flow, Phase, Reconcile, UpdatedPods, WorkloadSummary};
 use crate::remedy::Remedy;
 use crate::stranded::{self, is_lasting, is_stranded};
 use crate::world::Pod;
@@ -41,19 +40,11 @@ pub(super) fn await_remaining(
     Some(Flow::Rest)
 }
 
-/// Keeps the condition `PodsStranded`. It begins only in a release, and lasts as long as its Pods.
-pub(crate) fn note(cx: &mut Reconcile<'_>) {
-    let (kind, reason, now) = (ConditionKind::PodsStranded, Reason::NodeUnavailable, cx.now);
-    let pods = cx.workload().into_iter().map(|it| &it.updated_pods);
-    let pods = pods.flat_map(|it| it.pods.iter().chain(&it.others));
+/// Requeues a release for the moment at which the next Pod counts as stranded.
+pub(super) fn wake_when_lasting(cx: &mut Reconcile<'_>) {
     if cx.status.phase == Some(Phase::Progressing) {
-        cx.wake_at(pods.clone().filter_map(stranded::lasting_at).filter(|at| *at > now).min());
+        cx.wake_at(
+            cx.world.pods().filter_map(stranded::lasting_at).filter(|at| *at > cx.now).min(),
+        );
     }
-    let Some(stranded) = StrandedPods::lasting(pods, now) else {
-        return cx.status.remove_condition(kind);
-    };
-    if cx.status.condition(kind).is_none() {
-        cx.notify(reason.name(), true, stranded.to_string());
-    }
-    cx.status.set_condition(kind, true, reason, stranded.to_string(), now);
 }

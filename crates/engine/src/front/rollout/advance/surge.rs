@@ -4,7 +4,7 @@ use crate::explain::pods;
 use crate::front::rollout::{Reconcile, WorkloadSummary};
 
 /// Counts them as long as there is no BatchRelease to do so.
-pub(super) fn report(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
+pub(super) fn count(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
     let started = workload.updated;
     if !workload.surges || started == 0 || cx.release().is_some() {
         return;

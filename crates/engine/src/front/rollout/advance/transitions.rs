@@ -6,7 +6,7 @@ use crate::front::rollout::{Flow, Reconcile};
 const LIMIT: usize = 40;
 
 /// Applies `next` until it rests. A cycle is cut short and reported, so that it cannot hang the operator.
-pub(crate) fn follow(cx: &mut Reconcile<'_>, mut next: impl FnMut(&mut Reconcile<'_>) -> Flow) {
+pub(super) fn follow(cx: &mut Reconcile<'_>, mut next: impl FnMut(&mut Reconcile<'_>) -> Flow) {
     if (0..LIMIT).any(|_| next(cx) == Flow::Rest) {
         return;
     }

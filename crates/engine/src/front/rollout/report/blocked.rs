@@ -1,37 +1,35 @@
 //! Shows on the Rollout why its BatchRelease is holding a step's Pods.
 
+use super::{Report, rejection};
 use crate::analysis::Verdict;
-use crate::front::rollout::advance::{blue_green, check, lost_nodes, rejected, restore, traffic};
-use crate::front::rollout::{ConditionKind, Phase, Reconcile, Status};
+use crate::front::rollout::advance::{blue_green, check, lost_nodes, restore, traffic};
+use crate::front::rollout::{ConditionKind, Reconcile, Status};
 use crate::reason::Reason;
 
 /// Maintains the Blocked condition and the message, for causes from the BatchRelease and the checks.
-pub(crate) fn note(cx: &mut Reconcile<'_>) {
+pub(super) fn report(cx: &mut Report<'_>) {
     let of_release = |status: &Status| {
         status.condition(ConditionKind::Blocked).is_some_and(|it| it.reason.blocks())
     };
     let was = of_release(&cx.world.status);
-    let held = rejected::block(cx).or_else(|| why(cx)).or_else(|| traffic::block(cx));
+    let held = rejection::block(cx).or_else(|| why(cx)).or_else(|| traffic::block(cx));
     if held.is_none() && of_release(&cx.status) {
-        cx.status.remove_condition(ConditionKind::Blocked);
+        cx.remove_condition(ConditionKind::Blocked);
     }
-    let stands = cx.status.condition(ConditionKind::Progressing).map(|it| it.message.clone());
-    let stands = stands.filter(|_| cx.status.phase == Some(Phase::Progressing));
+    let stands = cx.progress_message().map(str::to_owned);
     let stuck = |status: &Status| {
         status.condition(ConditionKind::Stuck).filter(|it| it.holds).map(|it| it.message.clone())
     };
     let cause = held.as_ref().map(|(_, why)| why.clone()).or_else(|| stuck(&cx.status));
     let had_cause = was || stuck(&cx.world.status).is_some();
     // An obstacle or a missing workload has put its own message there.
-    let obstacle =
-        cx.status.condition(ConditionKind::Blocked).is_some_and(|it| !it.reason.blocks())
-            || cx.workload().is_none();
+    let obstacle = cx.status.obstacle().is_some() || cx.workload().is_none();
     if let Some(stands) = stands.filter(|_| (had_cause || cause.is_some()) && !obstacle) {
         let beside = cause.iter().map(|why| format!("; {why}"));
-        cx.status.message = stands + &beside.collect::<String>();
+        cx.set_message(stands + &beside.collect::<String>());
     }
     if let Some((reason, why)) = held.filter(|_| !obstacle) {
-        cx.status.set_condition(ConditionKind::Blocked, true, reason, why, cx.now);
+        cx.set_condition(ConditionKind::Blocked, true, reason, why);
     }
 }
 

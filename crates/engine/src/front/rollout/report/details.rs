@@ -4,7 +4,7 @@ use crate::explain::{Details, PodProblem, StrandedPods};
 use crate::front::rollout::{ConditionKind, Reconcile, Status, batch_message};
 
 /// `None` if a message is copied from a status that has no details.
-pub(crate) fn of(cx: &Reconcile<'_>) -> Option<Box<Details>> {
+pub(super) fn of(cx: &Reconcile<'_>) -> Option<Box<Details>> {
     let said = release_message(&cx.status);
     let batch = match cx.release() {
         Some(release) if batch_message::text(release) == said => {
@@ -13,9 +13,7 @@ pub(crate) fn of(cx: &Reconcile<'_>) -> Option<Box<Details>> {
         _ if said.is_empty() || said != release_message(&cx.world.status) => None,
         _ => cx.world.status.details.0.as_ref()?.batch.clone(),
     };
-    let pods = cx.workload().into_iter().map(|it| &it.updated_pods);
-    let pods = pods.flat_map(|it| it.pods.iter().chain(&it.others));
-    let lasting = StrandedPods::lasting(pods, cx.now).map(|it| it.details());
+    let lasting = StrandedPods::lasting(cx.world.pods(), cx.now).map(|it| it.details());
     let cause = cause(cx)?;
     Some(Details { batch, stranded: lasting.or(cause.stranded), ..cause }.into())
 }

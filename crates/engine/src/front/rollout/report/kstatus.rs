@@ -4,9 +4,10 @@
 //! or on `Stalled`, so a wait for a person, a timer or a check has neither, and trouble that may pass is
 //! `Reconciling` until the deadline.
 
-use crate::front::rollout::advance::{change, check, rejected, release};
+use super::{Report, rejection};
+use crate::front::rollout::advance::{change, check, phase, release};
 use crate::front::rollout::{
-    Action, Condition, ConditionKind, Phase, Reconcile, Status, StepState,
+    Action, Condition, ConditionKind, Phase, Reconcile, Stage, Status, StepState,
 };
 use crate::group::Group;
 use crate::reason::Reason;
@@ -14,19 +15,20 @@ use crate::reason::Reason;
 const KINDS: [ConditionKind; 2] = [ConditionKind::Reconciling, ConditionKind::Stalled];
 
 /// Sets the one that applies, and removes the other.
-pub(crate) fn report(cx: &mut Reconcile<'_>) {
-    let verdict = verdict(cx);
-    let before = KINDS.into_iter().find_map(|kind| cx.status.condition(kind)).cloned();
-    // It comes last, because scripts read the first condition as `Progressing`.
-    remove(&mut cx.status);
-    let Some(Verdict { kind, reason, message }) = verdict else { return };
-    cx.status.conditions.extend(before.filter(|it| it.kind == kind));
-    cx.status.set_condition(kind, true, reason, message, cx.now);
+pub(super) fn report(cx: &mut Report<'_>) {
+    let Some(Verdict { kind, reason, message }) = verdict(cx) else { return remove(cx) };
+    for other in KINDS.into_iter().filter(|it| *it != kind) {
+        cx.remove_condition(other);
+    }
+    cx.set_condition(kind, true, reason, message);
+    cx.put_last(kind);
 }
 
 /// Removes both. Another manager would keep them, and they would never change again.
-pub(crate) fn remove(status: &mut Status) {
-    status.conditions.retain(|it| !KINDS.contains(&it.kind));
+pub(super) fn remove(cx: &mut Report<'_>) {
+    for kind in KINDS {
+        cx.remove_condition(kind);
+    }
 }
 
 struct Verdict {
@@ -45,7 +47,7 @@ impl Verdict {
     }
 }
 
-fn verdict(cx: &mut Reconcile<'_>) -> Option<Verdict> {
+fn verdict(cx: &Reconcile<'_>) -> Option<Verdict> {
     let Some(phase) = cx.status.phase else {
         return Some(Verdict::reconciling(Reason::Initializing, "the Rollout is new"));
     };
@@ -57,19 +59,16 @@ fn verdict(cx: &mut Reconcile<'_>) -> Option<Verdict> {
         }
         Phase::Initial | Phase::Healthy | Phase::Progressing => {}
     }
-    if let Some(obstacle) = blocked(&cx.status).filter(|it| !it.reason.blocks()) {
+    if let Some(obstacle) = cx.status.obstacle() {
         return Some(Verdict::stalled(obstacle));
     }
-    if let Some(missing) = cx.status.condition(ConditionKind::WorkloadFound).cloned() {
-        // Tools apply objects in any order, so the workload may be yet to come.
-        let deadline = missing.since.checked_add(cx.world.rollout.progress_deadline).ok();
-        if deadline.is_some_and(|at| at <= cx.now) {
-            return Some(Verdict::stalled(&missing));
+    if let Some(missing) = cx.status.condition(ConditionKind::WorkloadFound) {
+        if phase::workload_deadline(cx).has_passed(cx.now) {
+            return Some(Verdict::stalled(missing));
         }
-        cx.wake_at(deadline);
         return Some(Verdict::reconciling(missing.reason, &missing.message));
     }
-    if let Some(message) = rejected::message(cx) {
+    if let Some(message) = rejection::message(cx) {
         return Some(Verdict {
             kind: ConditionKind::Stalled,
             reason: Reason::RevisionRejected,
@@ -93,7 +92,8 @@ fn verdict(cx: &mut Reconcile<'_>) -> Option<Verdict> {
 /// The result of the last release must not pass for the result of that change.
 fn has_new_change(cx: &Reconcile<'_>, phase: Phase) -> bool {
     let Some(workload) = cx.workload() else { return false };
-    let held = phase == Phase::Healthy && (workload.marked || cx.action == Some(Action::Hold));
+    let held = phase == Phase::Healthy
+        && (workload.marked || cx.proposals.transition() == Some(&Action::Hold));
     let edited = cx.world.status.observed_generation != cx.world.rollout.generation;
     // An automatic rollback changes the template too, and is no new attempt.
     let replaced =
@@ -114,10 +114,9 @@ fn rolled_back(cx: &Reconcile<'_>) -> Option<Verdict> {
 
 fn releasing(cx: &Reconcile<'_>) -> Option<Verdict> {
     let status = &cx.status;
-    let stage = status.condition(ConditionKind::Progressing)?;
+    let reason = status.condition(ConditionKind::Progressing)?.reason;
     let block = blocked(status);
-    if stage.reason == Reason::Paused || block.is_some_and(|it| it.reason == Reason::WorkloadPaused)
-    {
+    if cx.stage() == Stage::Paused || block.is_some_and(|it| it.reason == Reason::WorkloadPaused) {
         return None;
     }
     let lasting = block.filter(|it| it.reason.needs_person());
@@ -126,13 +125,13 @@ fn releasing(cx: &Reconcile<'_>) -> Option<Verdict> {
     }
     let paused = status.canary.as_ref().is_some_and(|canary| canary.state == StepState::StepPaused);
     let checked = check::open(cx).is_some_and(|check| check.watch.reached_at.is_some());
-    let step_waits = stage.reason == Reason::InRolling && (paused || checked);
+    let step_waits = cx.stage() == Stage::Rolling && (paused || checked);
     // A step of a superseded release still waits while its BatchRelease is deleted.
     let superseded = cx.workload().is_some_and(|workload| change::changed(cx, workload));
     let group_waits = release::held_by(cx) == Some(Reason::WaitingForTurn)
         && cx.world.group.as_ref().is_some_and(Group::is_waiting);
     let at_rest = (group_waits || (step_waits && cx.waits.is_none())) && !superseded;
-    (!at_rest).then(|| Verdict::reconciling(stage.reason, &status.message))
+    (!at_rest).then(|| Verdict::reconciling(reason, &status.message))
 }
 
 fn blocked(status: &Status) -> Option<&Condition> {

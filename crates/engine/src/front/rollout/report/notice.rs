@@ -1,26 +1,28 @@
 //! Derives Events from status changes.
 
+use super::Report;
 use crate::checks;
-use crate::front::rollout::{Canary, ConditionKind, Phase, Reconcile, Status, StepState};
+use crate::front::rollout::{Canary, ConditionKind, Phase, Stage, Status, StepState};
 use crate::reason::Reason;
 
 /// Adds the Events for the status change.
-pub(crate) fn add_notices(cx: &mut Reconcile<'_>) {
+pub(super) fn report(cx: &mut Report<'_>) {
     let (old, new) = (&cx.world.status, cx.status.clone());
-    let began = |reason: Reason| is(&new, reason) && !is(old, reason);
-    if began(Reason::Paused) {
+    let (was, is) = (cx.stored_stage, cx.stage());
+    let began = |stage| is == stage && was != stage;
+    if began(Stage::Paused) {
         cx.notify("Paused", false, new.message.clone());
     }
-    if is(old, Reason::Paused) && is(&new, Reason::InRolling) {
+    if was == Stage::Paused && is == Stage::Rolling {
         cx.notify("Resumed", false, "Rollout resumed");
     }
-    if began(Reason::Completed) {
+    if began(Stage::Completed) {
         let done = new.condition(ConditionKind::Succeeded).is_some_and(|it| it.holds);
         let word = if done { "Completed" } else { "Canceled" };
         cx.notify(word, false, new.message.clone());
     }
     if let (Some(before), Some(after)) = (&old.canary, &new.canary)
-        && approved(before, after)
+        && approved(before, after, cx.cut_short)
     {
         cx.notify("Approved", false, format!("step {} is approved", before.current_step));
     }
@@ -29,7 +31,9 @@ pub(crate) fn add_notices(cx: &mut Reconcile<'_>) {
             cx.notify(word, false, new.message.clone());
         }
     }
-    cx.notices.extend(checks::notice(old.check.as_ref(), new.check.as_ref()));
+    if let Some(notice) = checks::notice(old.check.as_ref(), new.check.as_ref()) {
+        cx.notify(&notice.reason, notice.warning, notice.text);
+    }
     let blocked = |status: &Status| status.condition(ConditionKind::Blocked).cloned();
     if let Some(now) = blocked(&new).filter(|now| !now.reason.is_transient())
         && !checks::has_own_notice(now.reason)
@@ -46,13 +50,10 @@ pub(crate) fn add_notices(cx: &mut Reconcile<'_>) {
     }
 }
 
-fn is(status: &Status, reason: Reason) -> bool {
-    status.condition(ConditionKind::Progressing).is_some_and(|it| it.reason == reason)
-}
-
 /// Somebody wrote `StepReady`, and the step is left now.
-fn approved(before: &Canary, after: &Canary) -> bool {
+fn approved(before: &Canary, after: &Canary, cut_short: Option<StepState>) -> bool {
     before.state == StepState::StepReady
         && before.canary_revision == after.canary_revision
-        && (after.state != StepState::StepReady || after.current_step != before.current_step)
+        && (cut_short.unwrap_or(after.state) != StepState::StepReady
+            || after.current_step != before.current_step)
 }

@@ -1,22 +1,10 @@
-//! The condition `TrafficDiverged`: why requests do not flow as the step says.
+//! Why requests do not flow as the step says.
 
-use super::{endpoints, is_settled, plan, problem, routing, service, share, superseded};
+use super::{plan, problem, share, stable_pods, superseded};
 use crate::front::rollout::cause::Divergence;
 use crate::front::rollout::{ConditionKind, Reconcile, StepState, WorkloadSummary};
 use crate::reason::Reason;
 use crate::traffic::{EffectiveShare, Split};
-
-const KIND: ConditionKind = ConditionKind::TrafficDiverged;
-
-/// Keeps the condition, and warns of each new cause.
-pub(super) fn report(cx: &mut Reconcile<'_>) {
-    let Some((reason, message)) = find(cx) else { return cx.status.remove_condition(KIND) };
-    let was = |kind| cx.world.status.condition(kind).is_some_and(|it| it.reason == reason);
-    if reason != Reason::RoutingPending && !was(KIND) && !was(ConditionKind::Blocked) {
-        cx.warn_once(reason, message.clone());
-    }
-    cx.status.set_condition(KIND, true, reason, message, cx.now);
-}
 
 /// The condition `Blocked`, where the step waits for a share that the stable Pods cannot carry.
 pub(crate) fn block(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
@@ -24,14 +12,14 @@ pub(crate) fn block(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
     plan::wanted(cx, workload, index)?;
     let waits = cx.status.canary.as_ref()?.state >= StepState::StepTrafficRouting
         || superseded::holds_pods(cx, workload, index);
-    find(cx).filter(|(reason, _)| waits && reason.blocks())
+    divergence(cx).filter(|(reason, _)| waits && reason.blocks())
 }
 
-fn find(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
+/// The reason and message of the condition `TrafficDiverged`.
+pub(crate) fn divergence(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
     let (workload, index) = plan::current(cx)?;
     let (split, share) = (plan::planned(cx, index)?, share::comparable(cx, workload)?);
-    let diverges =
-        share::exceeds(share, split) || (is_due(cx, split) && share::falls_short(share, split));
+    let diverges = share.exceeds(split) || (is_due(cx, split) && share.falls_short(split));
     if !diverges {
         return None;
     }
@@ -44,11 +32,11 @@ fn find(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
 
 /// Whether the step should have its share by now. Until then, less is no divergence.
 fn is_due(cx: &Reconcile<'_>, split: Split) -> bool {
-    let now = routing(cx);
+    let now = cx.routes.routing();
     match cx.status.canary.as_ref().map(|it| it.state) {
         Some(StepState::StepMetricsAnalysis | StepState::StepPaused) => true,
         Some(StepState::StepTrafficRouting | StepState::StepReady) => {
-            (now.split == Some(split) && is_settled(cx))
+            (now.split == Some(split) && cx.routes.is_settled())
                 || now.pin.is_none()
                 || problem(cx).is_some()
         }
@@ -62,9 +50,9 @@ fn cause(
     index: u32,
     share: EffectiveShare,
 ) -> Divergence {
-    let (service, now, ready) = (service(cx), routing(cx), endpoints::stable(cx).stable);
+    let (service, now, ready) = (cx.routes.service(), cx.routes.routing(), stable_pods(cx).stable);
     let canary_is_down = match &now.canary {
-        Some(pods) => now.split.is_some() && endpoints::canary(cx, pods) == 0,
+        Some(pods) => now.split.is_some() && cx.routes.canary_pods(pods) == 0,
         None => plan::new_pods(cx, workload, index) == 0,
     };
     if plan::kept_pods(cx, workload, index) == 0 {
@@ -88,8 +76,10 @@ fn cause(
 fn is_undone(cx: &Reconcile<'_>) -> bool {
     let before = &cx.world.status;
     let was_applied = before.traffic.as_ref().is_some_and(|it| it.applied.is_some())
-        || before.condition(KIND).is_some_and(|it| it.reason == Reason::RoutingUndone);
-    was_applied && cx.world.network.as_ref().is_some_and(|it| !it.in_sync)
+        || before
+            .condition(ConditionKind::TrafficDiverged)
+            .is_some_and(|it| it.reason == Reason::RoutingUndone);
+    was_applied && cx.routes.has_drifted()
 }
 
 /// `the new Pods get 62% of the requests, and step 1 asks for 5%`.

@@ -1,9 +1,9 @@
 //! What a step asks of the traffic, and how many Pods it leaves on each side.
 
-use super::{endpoints, routing};
+use super::stable_pods;
 use crate::front::Style;
 use crate::front::rollout::advance::{blue_green, change, check};
-use crate::front::rollout::{Phase, Reconcile, WorkloadSummary};
+use crate::front::rollout::{Reconcile, WorkloadSummary};
 use crate::quantity::step_size;
 use crate::reason::Reason;
 use crate::traffic::{Split, TrafficProblem, can_pin};
@@ -11,9 +11,7 @@ use crate::traffic::{Split, TrafficProblem, can_pin};
 /// The workload and the step, while a release goes through its steps or stands still in one.
 pub(super) fn current<'a>(cx: &Reconcile<'a>) -> Option<(&'a WorkloadSummary, u32)> {
     let rollout = &cx.world.rollout;
-    let rolls = cx.status.phase == Some(Phase::Progressing)
-        && matches!(cx.stage(), Some(Reason::InRolling | Reason::Paused))
-        && !(rollout.deleted || rollout.disabled);
+    let rolls = cx.is_in_steps() && !(rollout.deleted || rollout.disabled);
     let (workload, canary) = (cx.workload()?, cx.status.canary.as_ref()?);
     // A jump back takes requests away even while a pause or a third version keeps the release from following it.
     let back =
@@ -42,13 +40,13 @@ pub(super) fn waived(cx: &Reconcile<'_>) -> Option<TrafficProblem> {
     let problem = network
         .problem
         .as_ref()
-        .filter(|it| it.reason == Reason::CannotRoute && cx.status.traffic.is_none());
-    let (pods, kept) = (endpoints::stable(cx), kept_pods(cx, workload, index));
+        .filter(|it| it.reason == Reason::CannotRoute && cx.routes.record().is_none());
+    let (pods, kept) = (stable_pods(cx), kept_pods(cx, workload, index));
     let is_outnumbered =
         pods.others > 0 && pods.stable < kept && !can_pin(pods.stable, workload.replicas);
     let (reason, why) = match network.refusal.as_ref().or(problem) {
         Some(problem) => (problem.reason, problem.message.as_str()),
-        None if is_outnumbered && routing(cx).pin.is_none() => {
+        None if is_outnumbered && cx.routes.routing().pin.is_none() => {
             (Reason::TooFewStablePods, "too few of the Pods that it replaces are ready")
         }
         None => return None,

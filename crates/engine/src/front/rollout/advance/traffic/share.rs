@@ -1,17 +1,16 @@
 //! The [effective share](EffectiveShare) of a release, and whether it is the step's.
 
-use super::{divergence, endpoints, guard, plan};
+use super::{guard, plan, stable_revision};
 use crate::front::Style;
 use crate::front::rollout::advance::change;
-use crate::front::rollout::{ConditionKind, Phase, Reconcile, StepState, WorkloadSummary};
+use crate::front::rollout::{ConditionKind, Phase, Reconcile, Stage, StepState, WorkloadSummary};
 use crate::label;
-use crate::reason::Reason;
-use crate::traffic::{EffectiveShare, Side, Split, TrafficProblem};
+use crate::traffic::{EffectiveShare, Side};
 
 /// `None` where the objects cannot be seen.
 pub(super) fn effective(cx: &Reconcile<'_>) -> Option<EffectiveShare> {
     let network = cx.world.network.as_ref().filter(|it| !it.blind)?;
-    let (canary, stable) = (cx.status.canary.as_ref()?, endpoints::stable_revision(cx));
+    let (canary, stable) = (cx.status.canary.as_ref()?, stable_revision(cx));
     let released = cx.workload().filter(|it| !change::changed(cx, it));
     let updated = released.map_or(&canary.pod_template_hash, |it| &it.pod_template_hash);
     // A Deployment that takes over from its canary runs the revision under a second label.
@@ -21,7 +20,7 @@ pub(super) fn effective(cx: &Reconcile<'_>) -> Option<EffectiveShare> {
         let mut older = released.iter().flat_map(|it| &it.updated_pods.others);
         takes_over && older.all(|pod| pod.revision != label)
     };
-    let rolls_back = cx.stage() == Some(Reason::Cancelling);
+    let rolls_back = cx.stage() == Stage::Cancelling;
     Some(EffectiveShare::of(network, |pods| {
         if label::is_of_revision(pods, stable) {
             Side::Stable
@@ -35,28 +34,15 @@ pub(super) fn effective(cx: &Reconcile<'_>) -> Option<EffectiveShare> {
 
 /// The share to hold against a step's. A release of the stable revision under a new id has none.
 pub(super) fn comparable(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> Option<EffectiveShare> {
-    let is_stable =
-        label::is_of_revision(&workload.pod_template_hash, endpoints::stable_revision(cx));
+    let is_stable = label::is_of_revision(&workload.pod_template_hash, stable_revision(cx));
     effective(cx).filter(|_| !is_stable && workload.replicas > 0)
-}
-
-/// Whether requests go anywhere that `split` does not allow.
-pub(super) fn exceeds(share: EffectiveShare, split: Split) -> bool {
-    share.updated > split.percent() || share.abandoned > 0 || share.failing > 0
-}
-
-/// Whether the updated Pods lack requests that `split` gives them.
-pub(super) fn falls_short(share: EffectiveShare, split: Split) -> bool {
-    // A share of 0% may have no route to carry its rules.
-    share.updated < split.percent()
-        || (share.matches_of != split.rules_of && split.weight != Some(0))
 }
 
 /// Whether the objects make requests flow as the step says. A step without two sides waits for nothing.
 pub(crate) fn is_in_effect(cx: &Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> bool {
     let Some(split) = plan::wanted(cx, workload, index) else { return true };
     cx.world.network.as_ref().is_some_and(|it| !it.blind)
-        && comparable(cx, workload).is_none_or(|it| !exceeds(it, split) && !falls_short(it, split))
+        && comparable(cx, workload).is_none_or(|it| !it.exceeds(split) && !it.falls_short(split))
 }
 
 /// Once the share is in effect again, adds the time without it to the step's pause. Starting over instead would
@@ -74,40 +60,23 @@ pub(super) fn extend_pause(cx: &mut Reconcile<'_>) {
     }
 }
 
-/// Puts the share, its divergence and the warnings into the status.
-pub(crate) fn report(cx: &mut Reconcile<'_>) {
+/// Puts the share and the warnings into the status.
+pub(crate) fn record(cx: &mut Reconcile<'_>) {
     let (rollout, network) = (&cx.world.rollout, cx.world.network.as_ref());
     // After a restart, the last report stands until the objects are read.
-    if network.is_none() && (rollout.traffic.is_some() || cx.status.traffic.is_some()) {
+    if cx.routes.is_unread() {
         return;
     }
     let releases = match cx.status.phase {
         Some(Phase::Progressing) => true,
-        Some(Phase::Disabling | Phase::Terminating) => cx.status.traffic.is_some(),
+        Some(Phase::Disabling | Phase::Terminating) => cx.routes.record().is_some(),
         _ => false,
     };
     cx.status.share = effective(cx).filter(|_| releases);
-    divergence::report(cx);
     let mut warnings =
         network.filter(|_| !rollout.disabled).map(|it| it.warnings.clone()).unwrap_or_default();
     let refusal = network.and_then(|it| it.refusal.clone()).filter(|_| guard::is_rolled_back(cx));
     // While look-ups load, the network repeats the warnings of the status.
     warnings.extend(plan::waived(cx).or(refusal).filter(|it| !warnings.contains(it)));
-    warn(cx, &warnings);
-}
-
-fn warn(cx: &mut Reconcile<'_>, warnings: &[TrafficProblem]) {
-    let kind = ConditionKind::TrafficAtRisk;
-    let known = std::mem::replace(&mut cx.status.traffic_warnings, warnings.to_vec());
-    let Some(first) = warnings.first() else { return cx.status.remove_condition(kind) };
-    let message = Vec::from_iter(warnings.iter().map(|it| it.message.as_str())).join(". ");
-    // An older CRD drops the list, and each Event would then trigger the next.
-    if cx.status.condition(kind).is_none_or(|it| it.message != message) {
-        for new in warnings.iter().filter(|it| !known.contains(it)) {
-            cx.notify(new.reason.name(), true, new.message.clone());
-        }
-    }
-    cx.status.set_condition(kind, true, first.reason, message, cx.now);
-    // Scripts read the first condition as `Progressing`, and this one lasts from release to release.
-    cx.status.conditions.sort_by_key(|it| it.kind == kind);
+    cx.status.traffic_warnings = warnings;
 }
