@@ -1,6 +1,9 @@
 //! Rollouts that share one turn, such as a StatefulSet for each zone.
 //!
 //! Nothing stores the turn. Every member derives it from the statuses of all, so a restart loses nothing.
+//!
+//! `budget::allowance` asks for the turn. Two members may decide at once, so each announces its evictions, and
+//! the operator looks at the others again before every request.
 
 use jiff::{SignedDuration, Timestamp};
 

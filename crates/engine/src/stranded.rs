@@ -2,6 +2,9 @@
 //!
 //! They count against the pace like any Pod that is down. But they run no deadline, are not chosen to fill a
 //! step, and up to a tolerated number of them a release ends without them.
+//!
+//! The cause is observed once, as the Pod's [`NodeState`]. `account::nodes` says which slots are passed over, how
+//! many move in their place, and how many a step can do without.
 
 use jiff::Timestamp;
 

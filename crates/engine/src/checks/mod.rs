@@ -3,6 +3,10 @@
 //! A front records in its status what is to be [watched](Watch). A background task takes the looks, has
 //! [`analysis`](crate::analysis) judge them, and reports each as a [`Reading`]. The front folds readings into
 //! its [`CheckStatus`], which alone decides whether Pods move and whether the step ends.
+//!
+//! That status also keeps what one look cannot see: when rejected versions ran (`past`), when Pods were first
+//! ready (`pods`), and since when the routing has been in effect (`terms`). Each front's `check.rs` asks it on
+//! every way forward. A pass is stored once before the next step replaces it.
 
 mod cause;
 mod follow;

@@ -2,6 +2,24 @@
 //!
 //! Movers do not depend on fronts. Each provides the update strategy for applying a new template (`hold`),
 //! the write that stops a rollout in place (`freeze`), and the next write (`advance`).
+//!
+//! A BatchRelease picks its mover from the `Mechanism` that the workload's adapter reports. The movers of a
+//! Deployment see its ReplicaSets or canary Deployments instead of single Pods.
+//!
+//! | kind | mover | held by | paced by |
+//! | --- | --- | --- | --- |
+//! | StatefulSet | `partition` | a partition above the old Pods | its budget and `sluice.dev/max-unavailable`; without either, its controller, one Pod at a time |
+//! | DaemonSet | `evict` | switching to `OnDelete` | its budget and `maxUnavailable` |
+//! | CloneSet, Advanced StatefulSet, Advanced DaemonSet | `slices` | a partition that covers all Pods | its budget, then its controller's `maxUnavailable` and `maxSurge` |
+//! | any of these under `OnDelete` | `evict` | not evicting | its budget |
+//! | Deployment | `replica_sets` | `paused` and `Recreate` | `maxSurge` and `maxUnavailable` |
+//! | Deployment, with the feature gate `MinReadySecondsStrategy` | `window` | a `minReadySeconds` that no Pod reaches | its controller, within a `maxUnavailable` that follows the batch |
+//! | Deployment or CloneSet, blue-green | `surge` | the same `minReadySeconds`, with `maxUnavailable: 0` | its controller, within a `maxSurge` that follows the batch |
+//! | Deployment, in the canary style | `canary` | `paused` | nothing: a second Deployment runs the whole batch beside the old Pods |
+//!
+//! Only `evict` chooses its Pods, so only it follows the annotations for domains and leaders. With any other
+//! mover they block the release, except in a rollback. `unready` decides, for every mover of single Pods, which
+//! unready ones may go. `revert`, `replica_sets` and `window` also send surplus Pods back to the stable revision.
 
 pub mod evict;
 pub mod partition;

@@ -7,6 +7,9 @@
 //!
 //! `domains` says which domain each Pod counts for, `sequence` sorts the Pods, `turn` says how many of the
 //! first may go now, and `record` keeps what a restart needs. The limit is part of [`crate::budget`].
+//!
+//! The status records where each ordinal was last ready. A Pod that is down and has no known domain holds every
+//! domain.
 
 mod domains;
 mod record;

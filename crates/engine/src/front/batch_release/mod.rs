@@ -4,6 +4,12 @@
 //! manages it, whether it is being handed back, whether its controller has observed it, and whether its
 //! revision is still the one being released. Then, depending on the phase, it takes over and holds the
 //! workload or picks the batch's next write.
+//!
+//! The user's own strategy is saved in an annotation and restored at the end. After a scaling, `scaling` lowers
+//! every mover's target while the new Pods do not come up.
+//!
+//! A canary Deployment may outlast its workload, so `canary` removes it before the release completes, whatever
+//! the mover does. Its name follows from the release and the template, so it cannot be created twice.
 
 pub mod world;
 pub mod status;
