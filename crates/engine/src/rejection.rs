@@ -3,6 +3,8 @@
 
 use jiff::Timestamp;
 
+use crate::reason::Reason;
+
 /// The cause of a rejection by a person.
 pub const ABORTED: &str = "its release was aborted";
 
@@ -49,4 +51,15 @@ impl Rejection {
             self.cause
         )
     }
+}
+
+/// Whether a release that is stalled for this reason is one that `onFailure` rejects.
+pub fn is_failure(reason: Reason) -> bool {
+    matches!(
+        reason,
+        Reason::ProgressDeadlineExceeded
+            | Reason::CheckFailed
+            | Reason::NodesLost
+            | Reason::RolledBack
+    )
 }

@@ -249,7 +249,11 @@ mod tests {
         let endpoint = Endpoint::Url("https://192.0.2.7:9443/".into());
         assert_eq!(endpoint.names().unwrap(), ["192.0.2.7"]);
         for hook in registered(&endpoint).mutating["webhooks"].as_array().unwrap() {
-            let path = if hook["failurePolicy"] == "Fail" { "workloads" } else { "neighbours" };
+            let path = match hook["name"].as_str().unwrap() {
+                _ if hook["failurePolicy"] == "Fail" => "workloads",
+                name if name.contains(".rejections.") => "rejections",
+                _ => "neighbours",
+            };
             let url = format!("https://192.0.2.7:9443/admit/{path}");
             assert_eq!(hook["clientConfig"], json!({"caBundle": "UEVN", "url": url}));
         }

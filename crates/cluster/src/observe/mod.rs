@@ -4,6 +4,6 @@ pub mod batch_release;
 pub mod checks;
 pub mod orphans;
 mod pods;
-mod repeat;
+pub mod repeat;
 pub mod rollout;
 pub mod statefulset_rollout;

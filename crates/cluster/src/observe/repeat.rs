@@ -2,12 +2,18 @@
 
 use engine::front::statefulset_rollout::StatefulsetRolloutInput;
 use engine::front::statefulset_rollout::repeat::{Repeat, Synced};
+use engine::rejection::{Rejection, is_failure};
+use engine::rollback::OnFailure;
+use jiff::Timestamp;
 use resources::rejection::holds_every_repeat;
 use resources::statefulset_rollout::{self, StatefulsetRollout};
+use serde::Deserialize;
 use serde_json::Value;
 
-use crate::rollback::clean;
+use crate::cached::Resource;
+use crate::caches::Caches;
 use crate::rollback::defaults::without_defaults;
+use crate::rollback::{ROLLOUT_TEMPLATE, clean, rejected};
 use crate::workload::{Snapshot, template_fingerprint};
 
 /// The facts about a rejection and, while the template is held, the rollout to carry out instead.
@@ -45,6 +51,32 @@ pub(super) fn observe(
     (repeat, Some(instead))
 }
 
+/// The annotation that `onFailure` would have written, if this update takes a failed release back before it.
+pub fn overtaken_rollback(
+    caches: &Caches,
+    [old, new]: [&Value; 2],
+    now: Timestamp,
+) -> Option<(String, Value)> {
+    let seen = Resource::<StatefulsetRollout>::deserialize(old).ok()?;
+    let rollout = seen.object.as_ref().ok()?;
+    let status = statefulset_rollout::engine_status(rollout.status.as_ref()?);
+    let [old, new] = [old.pointer(ROLLOUT_TEMPLATE)?, new.pointer(ROLLOUT_TEMPLATE)?];
+    let stores = caches.lock();
+    let set = Snapshot::of(&stores, seen.workload.as_ref()?)?;
+    let fingerprint_of = |name: &str| {
+        let revision = set.revisions.iter().find(|it| it.meta.name == name)?;
+        let mut template = serde_json::from_str(revision.text.as_deref()?).ok()?;
+        clean(&mut template);
+        Some(fingerprint(&template))
+    };
+    let overtakes = is_failure(status.reason_code?)
+        && statefulset_rollout::engine_rollout(rollout).ok()?.0.on_failure == OnFailure::RollBack
+        && fingerprint_of(&status.update_revision)? == fingerprint(old)
+        && fingerprint_of(status.history.stable()?)? == fingerprint(new);
+    let rejection = Rejection::new(&status.update_revision, &status.reason, now);
+    rejected::entry(overtakes.then_some(&rejection), &without_defaults(old), &without_defaults(new))
+}
+
 /// The template with this fingerprint. A sync can come before the StatefulSet has it, and a restore can lack the
 /// revisions.
 fn find(set: &Snapshot<'_>, wanted: &str) -> Option<Value> {
@@ -58,6 +90,7 @@ fn find(set: &Snapshot<'_>, wanted: &str) -> Option<Value> {
     })
 }
 
-fn fingerprint(template: &Value) -> String {
+/// The fingerprint by which a StatefulsetRollout's record knows a template.
+pub fn fingerprint(template: &Value) -> String {
     template_fingerprint(&without_defaults(template))
 }

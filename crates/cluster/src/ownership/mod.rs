@@ -21,7 +21,7 @@ pub(crate) use self::entry::any_borrowed;
 use self::field_set::FieldSet;
 pub use self::request::{Borrowed, borrowed, give_back};
 pub(crate) use self::writer::synced;
-pub use self::writer::{is_operator, is_syncer, last_syncer};
+pub use self::writer::{applies_manifest, is_operator, is_syncer, last_syncer};
 
 /// The name of the commands in `managedFields`.
 pub const COMMAND_MANAGER: &str = "sluice-cli";

@@ -1,11 +1,12 @@
 //! Which field manager makes a write, or has made the last one.
 
 use engine::front::statefulset_rollout::repeat::Synced;
-use resources::rejection::SYNCERS;
+use resources::rejection::{ANNOTATION, SYNCERS};
 use serde_json::Value;
 
 use super::COMMAND_MANAGER;
 use super::entry::Entry;
+use crate::cached::meta::LAST_APPLIED;
 use crate::rollback::ROLLOUT_TEMPLATE;
 use crate::wire::FIELD_MANAGER;
 
@@ -20,6 +21,34 @@ pub fn is_syncer(request: &Value) -> bool {
 /// Whether the operator sends it.
 pub fn is_operator(request: &Value) -> bool {
     writer(request).is_some_and(|name| name == FIELD_MANAGER)
+}
+
+/// Whether it certainly applies a whole manifest, whose workload's spec is at the JSON pointer `spec`. An edited
+/// copy of the live object, known by its record of the rejection, is none.
+pub fn applies_manifest(request: &Value, spec: &str) -> bool {
+    let (new, manager) = (&request["object"], &request["options"]["fieldManager"]);
+    let is_whole = |has: &dyn Fn(&str) -> bool| {
+        has(&format!("{spec}/selector"))
+            && has(&format!("{spec}/template/spec/containers"))
+            && !has(&format!("/metadata/annotations/{}", ANNOTATION.replace('/', "~1")))
+    };
+    if manager == "kubectl-client-side-apply" {
+        let text = new["metadata"]["annotations"][LAST_APPLIED].as_str().unwrap_or_default();
+        let manifest: Value = serde_json::from_str(text).unwrap_or_default();
+        return is_whole(&|field| manifest.pointer(field).is_some());
+    }
+    let applied =
+        Entry::all_of(new).into_iter().find(|it| it.applies() && manager == it.text("manager"));
+    if SYNCERS.iter().any(|it| manager == it) {
+        // Helm's patch of a custom resource only has what differs from its last release.
+        return applied.is_some()
+            || manager != "helm-controller"
+            || request["kind"]["group"] == "apps";
+    }
+    applied.filter(|it| has_written(it, &Entry::all_of(&request["oldObject"]))).is_some_and(|it| {
+        let owned = it.fields.to_json();
+        is_whole(&|field| owned.pointer(&field.replace('/', "/f:")).is_some())
+    })
 }
 
 /// The syncer among the owners of the field at the JSON pointer `field`, unless another owner has written since.

@@ -1,7 +1,7 @@
 //! Reads and writes the record of a rejected revision.
 
 use engine::rejection::Rejection;
-use resources::rejection::{ANNOTATION, Record};
+use resources::rejection::{ANNOTATION, Record, RejectedStatus};
 use resources::statefulset_rollout::pod_version;
 use serde_json::Value;
 
@@ -22,10 +22,21 @@ pub(crate) fn entry(
     rejected: &Value,
     restored: &Value,
 ) -> Option<(String, Value)> {
+    let status = RejectedStatus { image: telling_image(rejected, restored), ..rejection?.into() };
     let restored_version = pod_version(restored).version;
     let [template, restored] = [rejected, restored].map(template_fingerprint);
-    let record = Record { rejected: rejection?.into(), template, restored, restored_version };
+    let record = Record { rejected: status, template, restored, restored_version };
     (record.template != record.restored).then(|| (ANNOTATION.to_owned(), record.text().into()))
+}
+
+/// The first image that only the rejected template has, or else its first.
+fn telling_image(rejected: &Value, restored: &Value) -> String {
+    let [rejected, restored] = [rejected, restored].map(|template| {
+        let lists = ["containers", "initContainers"].map(|it| template["spec"][it].as_array());
+        Vec::from_iter(lists.into_iter().flatten().flatten().filter_map(|it| it["image"].as_str()))
+    });
+    let image = rejected.iter().find(|it| !restored.contains(it)).or(rejected.first());
+    image.copied().unwrap_or_default().to_owned()
 }
 
 /// The record on a workload, unless a change that no webhook saw has made it void.

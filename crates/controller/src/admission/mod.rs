@@ -48,6 +48,8 @@ pub const ROLLOUT_CHECKS: &str = "/admit/rolloutchecks";
 pub const WORKLOADS: &str = "/admit/workloads";
 /// The path that reviews of Services and autoscalers are posted to.
 pub const NEIGHBOURS: &str = "/admit/neighbours";
+/// The path for updates that concern a rejected revision, and must pass while the operator is down.
+pub const REJECTIONS: &str = "/admit/rejections";
 /// The path for direct edits of StatefulSets that a `StatefulsetRollout` may manage.
 pub const STATEFULSETS: &str = "/admit/statefulsets";
 
@@ -95,6 +97,7 @@ impl Webhook {
             ROLLOUTS => rollouts::review_request(self, request),
             ROLLOUT_CHECKS => rollout_checks::review_request(request),
             WORKLOADS => workloads::review_request(self, request),
+            REJECTIONS => rejected::intent::review_request(self, request),
             NEIGHBOURS => neighbours::review_request(self, request),
             _ => return None,
         };
@@ -128,6 +131,7 @@ where
                 WORKLOADS,
                 STATEFULSETS,
                 NEIGHBOURS,
+                REJECTIONS,
                 CONVERT_PATH,
             ];
             if !paths.contains(&path.as_str()) {

@@ -67,3 +67,39 @@ pub fn judge(Update { template, by_syncer, retry, new_id, held, leaves_zero }: U
         Template::Rejected { .. } | Template::Restarted | Template::New => Verdict::Forget,
     }
 }
+
+/// An update that leaves the template as it is, while the revision is held.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SameTemplate {
+    /// Whether that template is the rejected one.
+    pub stored: bool,
+    /// Whether its writer counts as a tool that applies manifests by itself.
+    pub by_syncer: bool,
+    /// Whether it applies a whole manifest, and so asks for the template.
+    pub is_manifest: bool,
+    /// Whether it changes `replicas` or sets a label, which may be all that its writer wants.
+    pub scales_or_labels: bool,
+}
+
+/// What the writer of such an update wants.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Intent {
+    /// The stable template: the hold ends.
+    Revert,
+    /// The rejected one: it is released.
+    Repeat,
+    /// Perhaps the rejected one: the writer is told that it stays held.
+    Unclear,
+}
+
+impl SameTemplate {
+    /// `None` if it says nothing new about the rejection.
+    pub fn intent(self) -> Option<Intent> {
+        match self {
+            Self { stored: false, is_manifest, .. } => is_manifest.then_some(Intent::Revert),
+            Self { by_syncer: true, .. } => None,
+            Self { is_manifest: true, scales_or_labels: false, .. } => Some(Intent::Repeat),
+            Self { .. } => Some(Intent::Unclear),
+        }
+    }
+}

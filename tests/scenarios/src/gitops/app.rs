@@ -93,16 +93,16 @@ impl App {
         }
         let (patch, content) =
             (json!({"spec": {"replicas": size}}), "application/merge-patch+json");
-        self.env().patch_sub(self.shape.workload, self.name, "scale", content, &patch).await?;
+        self.until("it is scaled", async |app| {
+            match app.env().patch_sub(app.shape.workload, app.name, "scale", content, &patch).await
+            {
+                Err(refused) if refused.code == 503 => Ok(false),
+                answer => Ok(answer.map(|_| true)?),
+            }
+        })
+        .await?;
         self.size = size;
         self.commit(self.image).await?;
-        if size == 0 {
-            self.until("the workload has the stable template", async |app| {
-                let workload = app.env().get(app.shape.workload, app.name).await?;
-                Ok(workload["spec"]["template"]["spec"]["containers"][0]["image"] == STABLE)
-            })
-            .await?;
-        }
         self.is_held().await
     }
 

@@ -33,6 +33,8 @@ pub enum Tool {
     HelmRemediating,
     /// A job that runs `kubectl apply`, which Sluice does not take for a syncer.
     Kubectl,
+    /// The same with Helm 4, which applies server-side.
+    Helm,
 }
 
 impl Tool {
@@ -57,6 +59,7 @@ impl Tool {
             Self::ArgoReplace => "argocd-application-controller",
             Self::Kustomize => "kustomize-controller",
             Self::HelmRetrying | Self::HelmRemediating => "helm-controller",
+            Self::Helm => "helm",
             Self::Kubectl => "kubectl-client-side-apply",
         }
     }
@@ -132,7 +135,7 @@ impl Syncer {
 
     async fn write(&self, kind: Kind, mut manifest: Value) -> Result<(), Refused> {
         match self.tool {
-            Tool::ArgoServerSide | Tool::HelmRetrying => {
+            Tool::ArgoServerSide | Tool::HelmRetrying | Tool::Helm => {
                 self.apply(kind, &manifest, "").await.map(drop)
             }
             Tool::Kustomize => self.correct_drift(kind, &manifest).await,

@@ -12,11 +12,10 @@ pub(crate) struct Ledger {
     cursor: u64,
     /// The UIDs of the Pods that have had the broken image.
     broken: BTreeSet<String>,
-    /// Whether a rejection has been recorded. A rollback by Helm that comes before the operator's records none.
-    recorded: bool,
+    /// Whether the workload has had the broken template.
+    released: bool,
     /// Whether the workload has had the stable template since then.
     pub(crate) rolled_back: bool,
-    pub(crate) has_stable_template: bool,
 }
 
 impl Ledger {
@@ -27,10 +26,10 @@ impl Ledger {
         let mut late = Vec::new();
         for logged in changes {
             let (collection, object) = (&logged.change.key.collection, &logged.shown);
-            self.recorded |= object["metadata"]["annotations"]["sluice.dev/rejected"].is_string();
             if collection == workloads {
-                self.has_stable_template = image(&object["spec"]["template"]["spec"]) == STABLE;
-                self.rolled_back |= self.has_stable_template && self.recorded;
+                let asked = image(&object["spec"]["template"]["spec"]);
+                self.released |= asked == BROKEN;
+                self.rolled_back |= asked == STABLE && self.released;
             } else if *collection == PODS
                 && image(&object["spec"]) == BROKEN
                 && self.broken.insert(object["metadata"]["uid"].to_string())

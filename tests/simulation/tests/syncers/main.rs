@@ -45,6 +45,14 @@ fn more_seeds() {
     check(6..24);
 }
 
+/// Scaling from zero while no operator leads, and a rollback by Helm before the operator's.
+#[test]
+#[ignore = "slow"]
+fn seeds_with_races() {
+    check(58..60);
+    check(77..78);
+}
+
 #[test]
 fn a_repeat_by_kubectl_breaks_the_promise() {
     for seed in 0..2 {

@@ -59,11 +59,11 @@ impl Run<'_> {
         self.commit(BROKEN);
         self.until("rolled back", |run| run.ledger.rolled_back).await?;
         if let Some(mishap) = self.script.early {
-            self.befall(mishap).await;
+            self.suffer(mishap).await;
         }
         self.until("held", Self::holds).await?;
         for mishap in &self.script.later {
-            self.befall(*mishap).await;
+            self.suffer(*mishap).await;
             self.until(&format!("held after {mishap:?}"), Self::holds).await?;
         }
         self.testbed.stop_faults();
@@ -88,7 +88,7 @@ impl Run<'_> {
         .await
     }
 
-    async fn befall(&mut self, mishap: Mishap) {
+    async fn suffer(&mut self, mishap: Mishap) {
         self.testbed.recorder.note_disruption();
         match mishap {
             Mishap::Kill => self.testbed.restart_operator().await,
@@ -165,10 +165,7 @@ impl Run<'_> {
     }
 
     fn holds(&self) -> bool {
-        // At zero only the stable template protects new Pods, and it takes a leader to put that back.
-        (self.replicas > 0 || self.ledger.has_stable_template)
-            && self.all_run(STABLE)
-            && is_held(&(&*self.rollout()).into())
+        self.all_run(STABLE) && is_held(&(&*self.rollout()).into())
     }
 
     fn all_run(&self, wanted: &str) -> bool {

@@ -7,7 +7,7 @@ mod stable;
 mod coverage;
 mod rejected;
 
-pub use rejected::{RepeatContext, repeat_context};
+pub use rejected::{RepeatContext, overtaken_rollback, repeat_context, stored_rejection};
 
 use std::sync::Arc;
 

@@ -1,16 +1,20 @@
 //! What the caches say about the rejected revision of a Rollout's workload, for the loop and the webhook.
 
 use engine::admit::workload::UpdateMode;
-use engine::front::rollout::{Phase, Rejected, Status, World};
+use engine::front::rollout::{ConditionKind, Phase, Rejected, Status, World};
+use engine::reason::Reason;
+use engine::rejection::{Rejection, is_failure};
 use engine::rollback::OnFailure;
-use resources::rejection::holds_every_repeat;
+use jiff::Timestamp;
+use resources::rejection::{Record, holds_every_repeat};
 use resources::rollout::Rollout;
-use resources::rollout::engine::rollout::engine_rollout_status;
+use resources::rollout::engine::rollout::{engine_rollout, engine_rollout_status};
 use resources::rollout::names::IN_PROGRESSING;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::LiveWorkload;
 use crate::cached::Resource;
+use crate::cached::replica_set::fingerprint;
 use crate::caches::{Caches, Stores};
 use crate::kind::Kind;
 use crate::rollback::{self, rejected};
@@ -62,10 +66,55 @@ pub fn repeat_context(
         leader(&stores, workload, annotation(old, IN_PROGRESSING))?.object.as_ref().ok()?;
     let status = rollout.status.as_ref().map(engine_rollout_status).unwrap_or_default();
     let can_be_held = status.phase == Some(Phase::Healthy)
-        && has_lasting_hold(workload.kind, new)
+        && [old, new].iter().all(|it| has_lasting_hold(workload.kind, it))
         && Snapshot::of(&stores, workload).is_some_and(|it| is_rolled_back(&it, old))
         && can_restore(&stores, workload, &status);
     Some(RepeatContext { holds_every_repeat: holds_every_repeat(&rollout.metadata), can_be_held })
+}
+
+/// The record on a Rollout's workload that has the rejected template.
+pub fn stored_rejection(caches: &Caches, workload: &WorkloadKey) -> Option<Record> {
+    let stores = caches.lock();
+    leader(&stores, workload, None)?;
+    let object = stores.workload(workload)?.live();
+    rejected::in_force(&object).filter(|it| rejected::is_stored(it, &object))
+}
+
+/// The annotation that `onFailure` would have written, if this update takes a failed release back before it.
+pub fn overtaken_rollback(
+    caches: &Caches,
+    workload: &WorkloadKey,
+    [old, new]: [&Value; 2],
+    now: Timestamp,
+) -> Option<(String, Value)> {
+    let (mark, stores) = (annotation(old, IN_PROGRESSING)?, caches.lock());
+    let rollout = leader(&stores, workload, Some(mark))?.object.as_ref().ok()?;
+    let status = engine_rollout_status(rollout.status.as_ref()?);
+    let failure = status.condition(ConditionKind::Stalled).filter(|it| is_failure(it.reason))?;
+    let [old, new] = [old, new].map(|it| &it["spec"]["template"]);
+    let overtakes = engine_rollout(rollout, None).on_failure == OnFailure::RollBack
+        && status.condition(ConditionKind::Progressing)?.reason == Reason::InRolling
+        && has_template(&Snapshot::of(&stores, workload)?, status.history.stable()?, new);
+    let rejection = Rejection::new(&status.canary.as_ref()?.canary_revision, &failure.message, now);
+    rejected::entry(overtakes.then_some(&rejection), old, new)
+}
+
+/// Whether the workload's `revision` has this template.
+fn has_template(snapshot: &Snapshot<'_>, revision: &str, template: &Value) -> bool {
+    // Kruise stores its revisions with an empty `resources`.
+    let mut filled = template.clone();
+    for list in ["/spec/containers", "/spec/initContainers"] {
+        let containers = filled.pointer_mut(list).and_then(Value::as_array_mut);
+        for container in containers.into_iter().flatten().filter_map(Value::as_object_mut) {
+            container.entry("resources").or_insert(json!({}));
+        }
+    }
+    let spellings = [template, &filled].map(fingerprint);
+    let sets = snapshot.sets.iter().map(|it| (&it.meta.name, it.hash(), &it.template));
+    let revisions = snapshot.revisions.iter().map(|it| (&it.meta.name, it.hash(), &it.template));
+    sets.chain(revisions).any(|(name, hash, template)| {
+        rollback::is_called(name, hash, revision) && spellings.contains(template)
+    })
 }
 
 /// Whether a hold also covers Pods that are lost or added. Without replicas every controller forgets which

@@ -3,9 +3,10 @@
 //! This comes before the ordinary review, and amends the update that it sees. The API server may send our own
 //! answer back to us, so amending twice must change nothing.
 
+pub(super) mod intent;
 mod refusal;
 
-use cluster::observe::rollout::{RepeatContext, repeat_context};
+use cluster::observe::rollout::{RepeatContext, overtaken_rollback, repeat_context};
 use cluster::rollback::{WORKLOAD_TEMPLATE, leftovers, rejected};
 use cluster::workload::{
     HoldRequest, KeepHeld, admission_context, annotation, hand_back, is_blue_green, label,
@@ -51,8 +52,8 @@ pub(super) fn review(
 ) -> Result<Amended, Box<ReviewResult>> {
     let (old, new) = (&request["oldObject"], &request["object"]);
     let mut around = Around::default();
+    let caches = &admission.triggers.caches;
     if rejected::in_force(old).is_some() {
-        let caches = &admission.triggers.caches;
         let context = admission_context(caches, workload, old, new);
         let leader = match context.around {
             Owners::Known { leader, .. } => leader,
@@ -68,6 +69,14 @@ pub(super) fn review(
             stable_revision: context.stable_revision,
             repeat: repeat_context(caches, workload, old, new).unwrap_or_default(),
         };
+    } else if rejected::read(new).is_none()
+        && template_differs(old, new)
+        && let Some((name, record)) =
+            overtaken_rollback(caches, workload, [old, new], admission.clock.now())
+    {
+        let mut new = new.clone();
+        new["metadata"]["annotations"][name] = record;
+        return Ok(Amended { old: Some(old.clone()), new, warning: None });
     }
     amend(workload, request, &around)
 }
@@ -148,10 +157,13 @@ fn update(record: &Record, request: &Value, around: &Around) -> Update {
         new_id: is_new(annotation(new, ROLLOUT_ID), annotation(old, ROLLOUT_ID))
             || is_new(label(new, ROLLOUT_ID), label(old, ROLLOUT_ID)),
         held: record.rejected.held && around.rollout.is_some(),
-        leaves_zero: rejected::is_stored(record, old)
-            && old["spec"]["replicas"] == 0
-            && new["spec"]["replicas"] != 0,
+        leaves_zero: rejected::is_stored(record, old) && leaves_zero(old, new),
     }
+}
+
+/// Of a workload or its Scale, which leaves a zero out.
+fn leaves_zero(old: &Value, new: &Value) -> bool {
+    [old, new].map(|it| it["spec"]["replicas"].as_u64().unwrap_or(0) > 0) == [false, true]
 }
 
 /// Whether the template changes in nothing but the time of its last restart.

@@ -1,5 +1,8 @@
 //! A rejected revision under Argo CD and Flux, in every kind and style: what its hold outlasts, and what ends it.
 
+mod people;
+mod races;
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -215,8 +218,7 @@ fn a_change_id_from_a_person_releases_the_revision() {
 
 #[test]
 fn a_revert_is_healthy_and_the_revision_stays_rejected() {
-    let cases = common_cases().into_iter().filter(|(_, shape)| shape.workload != DAEMONSETS);
-    play(cases.collect(), &[Tool::Kustomize, Tool::ArgoClientSide], async |_, app| {
+    play(all_cases(), &[Tool::Kustomize, Tool::ArgoClientSide], async |_, app| {
         app.commit(BROKEN).await?;
         stays_back(app).await?;
         app.commit(STABLE).await?;
@@ -227,10 +229,10 @@ fn a_revert_is_healthy_and_the_revision_stays_rejected() {
 }
 
 #[test]
-fn a_revert_to_a_template_that_was_kept_is_healthy_after_a_retry() {
+fn a_revert_that_the_tool_does_not_apply_is_healthy_after_a_retry() {
     play(
         vec![named("steps", Shape::steps(DAEMONSETS))],
-        &[Tool::Kustomize],
+        &[Tool::ArgoReplace],
         async |cluster, app| {
             app.commit(BROKEN).await?;
             stays_back(app).await?;

@@ -6,12 +6,16 @@
 //! | our own resources | allowed | the status reports the same errors, and pausing must work |
 //! | direct edit of a managed StatefulSet | allowed | the webhook only warns |
 //! | pinned Service, autoscaler | allowed | the loop repairs them, and they must stay editable |
+//! | same template, while a rejected revision is held | allowed | the hold stays |
 //! | workload | denied | its own controller would replace Pods regardless of the steps |
 //!
 //! A Deployment is set to `Recreate` during a release, so it would lose all its Pods at once.
 //!
 //! Only risky workload writes are matched: a template change and, during a release, anything that
-//! lifts the hold. Scaling, labels, status and the rest work while the operator is down.
+//! lifts the hold. Scaling, labels, status and the rest work while the operator is down, except
+//! for an update from zero replicas of a workload that holds a rejected template.
+
+mod rejections;
 
 use cluster::Kind;
 use cluster::autoscaler::{DISABLED, OWN_SCALE_UP};
@@ -22,7 +26,9 @@ use resources::rollout::names::{ABORTED, CONTROL_INFO, IN_PROGRESSING, ROLLOUT_I
 use resources::statefulset_rollout::OWNER_ANNOTATION;
 use serde_json::{Value, json};
 
-use super::{NEIGHBOURS, ROLLOUT_CHECKS, ROLLOUTS, STATEFULSET_ROLLOUTS, STATEFULSETS, WORKLOADS};
+use super::{
+    NEIGHBOURS, REJECTIONS, ROLLOUT_CHECKS, ROLLOUTS, STATEFULSET_ROLLOUTS, STATEFULSETS, WORKLOADS,
+};
 
 /// Name of both configurations; cluster-scoped.
 pub const NAME: &str = "sluice";
@@ -107,20 +113,11 @@ fn manual_edits(client_config: &Value, namespace: Option<&str>) -> [Value; 2] {
 pub fn mutating(client_config: &dyn Fn(&str) -> Value, namespace: Option<&str>) -> Value {
     let hook = |kind: Kind| {
         let facts = kind.facts();
-        let source = facts.source;
-        let name = format!("{}.{}.sluice.dev", source.plural, facts.group);
-        let versions = source.served.iter().filter_map(|served| served.rsplit('/').next());
+        let name = format!("{}.{}.sluice.dev", facts.source.plural, facts.group);
         let mut hook = common(&name, &client_config(WORKLOADS), namespace);
-        hook["rules"] = json!([{
-            "apiGroups": [facts.group],
-            "apiVersions": versions.collect::<Vec<_>>(),
-            "operations": ["UPDATE"],
-            // The main resource only, not its status or scale.
-            "resources": [source.plural],
-            "scope": "Namespaced",
-        }]);
-        hook["objectSelector"] =
-            json!({"matchExpressions": [{"key": WORKLOAD_TYPE, "operator": "Exists"}]});
+        // The main resource only, not its status or scale.
+        hook["rules"] = json!([updates_of(kind, "")]);
+        hook["objectSelector"] = labelled();
         hook["matchConditions"] = json!([
             {"name": "moves-pods", "expression": condition(kind)},
             {"name": "is-no-abort", "expression": format!("!({})", abort(kind))},
@@ -130,9 +127,28 @@ pub fn mutating(client_config: &dyn Fn(&str) -> Value, namespace: Option<&str>) 
         hook["reinvocationPolicy"] = json!("IfNeeded");
         hook
     };
-    let mut webhooks = Kind::ALL.map(hook).to_vec();
+    // In this order: what the first ones note, the next ones carry out.
+    let mut webhooks = rejections::hooks(&client_config(REJECTIONS), namespace).to_vec();
+    webhooks.extend(Kind::ALL.map(hook));
     webhooks.extend(neighbours(&client_config(NEIGHBOURS), namespace));
     configuration("MutatingWebhookConfiguration", &webhooks)
+}
+
+/// The rule for updates of a kind; `subresource` is empty or begins with a slash.
+fn updates_of(kind: Kind, subresource: &str) -> Value {
+    let facts = kind.facts();
+    let versions = facts.source.served.iter().filter_map(|served| served.rsplit('/').next());
+    json!({
+        "apiGroups": [facts.group],
+        "apiVersions": versions.collect::<Vec<_>>(),
+        "operations": ["UPDATE"],
+        "resources": [format!("{}{subresource}", facts.source.plural)],
+        "scope": "Namespaced",
+    })
+}
+
+fn labelled() -> Value {
+    json!({"matchExpressions": [{"key": WORKLOAD_TYPE, "operator": "Exists"}]})
 }
 
 /// The webhooks that keep the pin of a Service and the hold of an autoscaler.
@@ -201,8 +217,9 @@ fn condition(kind: Kind) -> String {
     );
     format!(
         "object.spec.template != oldObject.spec.template || {} || ({ends_rejection}) || \
-         ({marked} && ({lifts_hold} || {} || {}))",
+         ({marked} && ({lifts_hold} || ({}) || {} || {}))",
         differs("annotations", ROLLOUT_ID),
+        rejections::held_and_leaves_zero(),
         lost("annotations", &annotations),
         lost("labels", &labels),
     )
@@ -258,97 +275,4 @@ fn configuration(kind: &str, webhooks: &[Value]) -> Value {
 }
 
 #[cfg(test)]
-mod tests {
-    use k8s_openapi::api::admissionregistration::v1::{
-        MutatingWebhookConfiguration, ValidatingWebhookConfiguration,
-    };
-    use serde::Serialize;
-    use serde::de::DeserializeOwned;
-
-    use super::*;
-
-    fn client_config(path: &str) -> Value {
-        json!({"url": format!("https://sluice.invalid{path}")})
-    }
-
-    fn webhooks(configuration: &Value) -> Vec<Value> {
-        configuration["webhooks"].as_array().unwrap().clone()
-    }
-
-    fn mutating_at(path: &str) -> Vec<Value> {
-        let mut all = webhooks(&mutating(&client_config, None));
-        all.retain(|hook| hook["clientConfig"] == client_config(path));
-        all
-    }
-
-    #[test]
-    fn every_field_is_one_that_the_api_knows() {
-        /// A round trip through the API type drops unknown fields.
-        fn check<T: DeserializeOwned + Serialize>(configuration: &Value) {
-            let typed: T = serde_json::from_value(configuration.clone()).unwrap();
-            assert_eq!(json!(typed), *configuration);
-        }
-        for namespace in [None, Some("shop")] {
-            check::<ValidatingWebhookConfiguration>(&validating(&client_config, namespace));
-            check::<MutatingWebhookConfiguration>(&mutating(&client_config, namespace));
-        }
-    }
-
-    #[test]
-    fn failure_policies_allow_a_pause_but_no_unheld_change_during_an_outage() {
-        for hook in [webhooks(&validating(&client_config, None)), mutating_at(NEIGHBOURS)].concat()
-        {
-            assert_eq!(hook["failurePolicy"], "Ignore", "{hook}");
-        }
-        for hook in mutating_at(WORKLOADS) {
-            assert_eq!(hook["failurePolicy"], "Fail", "{hook}");
-            assert!(hook["matchConditions"][0]["expression"].is_string(), "{hook}");
-        }
-    }
-
-    #[test]
-    fn the_webhook_selects_only_labelled_workloads() {
-        for hook in mutating_at(WORKLOADS) {
-            let selector = &hook["objectSelector"]["matchExpressions"];
-            assert_eq!(*selector, json!([{"key": WORKLOAD_TYPE, "operator": "Exists"}]), "{hook}");
-            assert_eq!(hook["rules"][0]["operations"], json!(["UPDATE"]));
-        }
-    }
-
-    #[test]
-    fn the_webhook_covers_every_version_of_each_kind() {
-        let all = mutating_at(WORKLOADS).into_iter().map(|hook| {
-            let rule = &hook["rules"][0];
-            let words = |field: &str| rule[field].as_array().unwrap().clone();
-            (hook["name"].clone(), words("apiGroups"), words("apiVersions"), words("resources"))
-        });
-        let native = |plural: &str| {
-            let name = json!(format!("{plural}.apps.sluice.dev"));
-            (name, vec![json!("apps")], vec![json!("v1")], vec![json!(plural)])
-        };
-        let kruise = |plural: &str| {
-            let name = json!(format!("{plural}.apps.kruise.io.sluice.dev"));
-            let versions = vec![json!("v1beta1"), json!("v1alpha1")];
-            (name, vec![json!("apps.kruise.io")], versions, vec![json!(plural)])
-        };
-        let expect = [
-            native("deployments"),
-            native("statefulsets"),
-            native("daemonsets"),
-            kruise("clonesets"),
-            kruise("statefulsets"),
-            kruise("daemonsets"),
-        ];
-        assert_eq!(all.collect::<Vec<_>>(), expect);
-    }
-
-    #[test]
-    fn a_namespaced_operators_webhook_selects_only_its_namespace() {
-        let both =
-            [validating(&client_config, Some("shop")), mutating(&client_config, Some("shop"))];
-        for hook in both.iter().flat_map(webhooks) {
-            let labels = &hook["namespaceSelector"]["matchLabels"];
-            assert_eq!(*labels, json!({"kubernetes.io/metadata.name": "shop"}));
-        }
-    }
-}
+mod tests;
