@@ -1,7 +1,7 @@
 //! Eviction under `OnDelete`: every evicted Pod is recreated at the update revision.
 //!
 //! Order: unready Pods at an old revision, Pods whose eviction was announced before a crash, then domain by
-//! domain with the leaders last ([`crate::order`]). Within a domain: superseded Pods, those on cordoned Nodes,
+//! domain with the leaders last (`order`). Within a domain: superseded Pods, those on cordoned Nodes,
 //! then highest ordinal first. For a DaemonSet: Pods that never started, then by deletion cost, then the
 //! newest. An announced Pod still counts towards the target, since it may be gone before the cache shows that.
 
