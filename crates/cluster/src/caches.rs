@@ -2,6 +2,8 @@
 //!
 //! After a change is stored, the wake callback is called for each subject that it affects.
 
+mod templates;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -203,6 +205,7 @@ impl Caches {
                 stores.awake = stores.waiting_for().is_empty();
                 woken.clear();
                 if stores.awake {
+                    stores.drop_all_idle_templates();
                     woken = stores.subjects().map(|subject| (subject, Trigger::Changed)).collect();
                 }
             }

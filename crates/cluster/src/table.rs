@@ -112,6 +112,11 @@ impl<K: Row> Table<K> {
         !version.parse::<u128>().is_ok_and(|version| version > self.version)
     }
 
+    /// Replaces a row by a smaller copy of the same version.
+    pub(crate) fn shrink(&mut self, row: K) {
+        self.put(row);
+    }
+
     fn put(&mut self, row: K) -> Option<RowChange<K>> {
         let key = row.key();
         if !row.kept() {

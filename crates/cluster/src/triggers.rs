@@ -295,6 +295,9 @@ impl Cached for CachedRevision {
     fn on_change(stores: &mut Stores, (): (), change: &RowChange<Self>, woken: &mut Woken) {
         let both = [&change.old, &change.new].into_iter().flatten();
         wake_for_owners(stores, both.map(|revision| &revision.meta), woken);
+        if let Some(new) = &change.new {
+            stores.drop_idle_templates(&new.meta);
+        }
     }
 }
 

@@ -22,7 +22,7 @@ pub struct CachedRevision {
     pub template: String,
     /// What that template asks of the scheduler.
     pub scheduling: Scheduling,
-    /// A StatefulSet's template as JSON, which may have to stand in for a rejected one.
+    /// A StatefulSet's template as JSON, for as long as it may have to stand in for a rejected one.
     pub(crate) text: Option<Box<str>>,
 }
 
