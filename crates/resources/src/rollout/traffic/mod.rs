@@ -26,7 +26,7 @@ pub use self::rules::{
 };
 pub use self::status::{TrafficShare, TrafficStatus, TrafficWarning};
 use super::names::TRAFFIC_ROUTING;
-use super::rollout::{CanaryStep, CanaryStrategy, Rollout};
+use super::spec::{CanaryStep, CanaryStrategy, Rollout};
 use crate::finding::{Finding, FindingKind, Severity};
 use crate::replicas::count;
 

@@ -18,7 +18,7 @@ use self::view::View;
 use super::convert::{Version, convert};
 use super::crds::schema_of;
 use super::names::CONVERSION;
-use super::rollout::WorkloadRef;
+use super::spec::WorkloadRef;
 use crate::finding::{Finding, Severity};
 use crate::structural;
 
