@@ -3,7 +3,8 @@
 use resources::statefulset_rollout::{OWNER_ANNOTATION, StatefulsetRollout};
 
 use super::Stores;
-use crate::cached::{CachedRevision, CachedWorkload, Meta};
+use crate::cached::meta::Meta;
+use crate::cached::{CachedRevision, CachedWorkload};
 use crate::subject::WorkloadKey;
 
 impl Stores {
