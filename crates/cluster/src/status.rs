@@ -6,7 +6,6 @@
 //! We use PUT rather than PATCH: the conflict keeps a second leader from acting, and stale fields
 //! get removed. The API server ignores everything but the status.
 
-use engine::front::statefulset_rollout;
 use engine::front::{batch_release, rollout};
 use engine::world::Uid;
 use http::Method;
@@ -37,7 +36,7 @@ pub async fn statefulset_rollout(
     api_client: &ApiClient,
     caches: &Caches,
     observed: &observe::statefulset_rollout::Observed,
-    status: &statefulset_rollout::Status,
+    status: &engine::front::statefulset_rollout::Status,
     notices: &[StoredNotice],
 ) -> Result<String, Error> {
     let target = Target {
