@@ -129,11 +129,7 @@ impl<R: Resource> Sequence<'_, R> {
     /// Says in an Event what the status cannot, and returns when to try again.
     fn report_outdated(&mut self, error: &Error) -> Option<Timestamp> {
         let (outbox, uid) = (self.scope.outbox(), self.resource.uid());
-        let notice = Notice {
-            reason: EventReason::OutdatedCrd.name().into(),
-            warning: true,
-            text: error.to_string(),
-        };
+        let notice = Notice::new(EventReason::OutdatedCrd, true, error.to_string());
         let about = Regarding::from(self.scope.subject);
         let notice = outbox.prepare(&about, uid, to_event(notice, "Check"));
         outbox.put(about, uid.clone(), notice);

@@ -2,6 +2,7 @@
 
 use super::CheckStatus;
 use crate::analysis::Verdict;
+use crate::event::EventReason;
 use crate::notice::Notice;
 use crate::reason::Reason;
 
@@ -19,11 +20,16 @@ pub fn changed(old: Option<&CheckStatus>, new: Option<&CheckStatus>) -> Option<V
 pub(crate) fn notice(old: Option<&CheckStatus>, new: Option<&CheckStatus>) -> Option<Notice> {
     let (verdict, new) = (changed(old, new)?, new?);
     let retried = old.is_some_and(|old| new.watch.retried_at > old.watch.retried_at);
-    Some(Notice {
-        reason: format!("Check{}", if retried { "Retried" } else { verdict.name() }),
-        warning: verdict <= Verdict::Inconclusive || new.waiver.is_some(),
-        text: format!("step {}: {}", new.watch.id(), new.summary()),
-    })
+    let reason = match verdict {
+        _ if retried => EventReason::CheckRetried,
+        Verdict::Failed => EventReason::CheckFailed,
+        Verdict::Inconclusive => EventReason::CheckInconclusive,
+        Verdict::Watching => EventReason::CheckWatching,
+        Verdict::Passed => EventReason::CheckPassed,
+        Verdict::Skipped => EventReason::CheckSkipped,
+    };
+    let warning = verdict <= Verdict::Inconclusive || new.waiver.is_some();
+    Some(Notice::new(reason, warning, format!("step {}: {}", new.watch.id(), new.summary())))
 }
 
 /// Whether [`notice`] reports a block with this reason already.

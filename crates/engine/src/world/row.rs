@@ -37,19 +37,19 @@ names!(
         Old,
         /// At an old revision, and not available.
         OldUnready,
-        /// We are about to evict it, or have.
+        /// This rollout is about to evict it, or has.
         Evicting,
-        /// Terminating, but not because of us.
+        /// Terminating for another reason.
         Terminating,
-        /// Gone because of us, its successor not yet seen.
+        /// Removed by this rollout, and not back yet.
         Recreating,
         /// Gone for another reason, or never there.
         Missing,
         /// At the update revision, coming up.
         Starting,
-        /// At the update revision, and in trouble.
+        /// At the update revision, and failing.
         Broken,
-        /// At the update revision, and good.
+        /// At the update revision, and available.
         Updated,
     }
 );

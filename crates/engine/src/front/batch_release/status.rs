@@ -32,7 +32,7 @@ names!(
         Upgrading,
         /// All have moved, and not enough are ready.
         Verifying,
-        /// The batch is as wanted.
+        /// Enough Pods of the batch are ready.
         Ready,
     }
 );

@@ -8,6 +8,7 @@ use super::{
     Action, ConditionKind, Decision, OwnedRelease, Phase, Stage, Status, Step, StepState,
     WorkloadSummary, World,
 };
+use crate::Named;
 use crate::explain::{Explain, Explanation, Hold};
 use crate::notice::Notice;
 use crate::reason::Reason;
@@ -100,15 +101,14 @@ impl<'a> Reconcile<'a> {
         };
     }
 
-    pub(super) fn notify(&mut self, reason: &str, warning: bool, text: impl Into<String>) {
-        let (reason, text) = (reason.to_owned(), text.into());
-        self.notices.push(Notice { reason, warning, text });
+    pub(super) fn notify(&mut self, reason: impl Named, warning: bool, text: impl Into<String>) {
+        self.notices.push(Notice::new(reason, warning, text));
     }
 
     /// Sends a warning, unless this reconcile has one of that reason already.
     pub(super) fn warn_once(&mut self, reason: Reason, text: impl Into<String>) {
         if self.notices.iter().all(|it| it.reason != reason.name()) {
-            self.notify(reason.name(), true, text);
+            self.notify(reason, true, text);
         }
     }
 

@@ -94,7 +94,7 @@ names!(
     Phase {
         /// The workload does not exist or has not been observed yet.
         Initial,
-        /// Nothing is released.
+        /// No release is running.
         Healthy,
         /// A release is under way.
         Progressing,
@@ -111,7 +111,7 @@ names!(
     /// `currentStepState`. An unknown value parses as the first state, since a step can always restart.
     #[derive(Default)]
     StepState {
-        /// Before anything of the step.
+        /// The step has not begun.
         #[default]
         BeforeStepUpgrade,
         /// Pods are updated.
@@ -120,7 +120,7 @@ names!(
         StepTrafficRouting,
         /// A last step of 100% waits here for its checks. All others pass through.
         StepMetricsAnalysis,
-        /// Done, and waiting.
+        /// The step is done, and waits for its pause to end.
         StepPaused,
         /// Approved, by a user or by the clock.
         StepReady,
@@ -142,7 +142,7 @@ names!(
         RemoveCanaryService,
         /// The BatchRelease hands the workload back.
         ResumeWorkload,
-        /// The BatchRelease is deleted, then the mark is removed.
+        /// The BatchRelease is deleted, then the release's annotation is removed from the workload.
         ReleaseWorkloadControl,
         /// Written by OpenKruise Rollouts; parsed but never entered.
         WaitEndless,

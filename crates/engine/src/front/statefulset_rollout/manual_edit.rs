@@ -3,6 +3,7 @@
 use super::spec::applied;
 use super::{Decision, StatefulsetRolloutInput, VersionLeak, World};
 use crate::action::PodAction;
+use crate::event::EventReason;
 use crate::notice::Notice;
 use crate::reason::Reason;
 use crate::world::{Claim, Strategy};
@@ -39,7 +40,7 @@ pub fn reverted(world: &World, decision: &Decision, mut drift: Vec<String>) -> O
         return None;
     }
     let text = explain(&world.rollout, "is reverting", &drift)?;
-    Some(Notice { reason: "ChangeReverted".to_owned(), warning: true, text })
+    Some(Notice::new(EventReason::ChangeReverted, true, text))
 }
 
 fn explain(rollout: &StatefulsetRolloutInput, verb: &str, fields: &[String]) -> Option<String> {

@@ -24,7 +24,7 @@ names!(
         InProgress = "RolloutInProgress",
         /// Paused on request or because of a leak.
         Paused = "RolloutPaused",
-        /// The target is reached.
+        /// `percent` is reached.
         Done = "RolloutDone",
         /// Given up; needs a change to go on.
         Failed = "RolloutFailed",

@@ -1,6 +1,7 @@
 //! Handles changes during a release, even while paused: a new template, a rollback or a new plan.
 
 use super::{blue_green, check, release, restore, traffic};
+use crate::event::EventReason;
 use crate::front::rollout::cause::Progress;
 use crate::front::rollout::{ConditionKind, Flow, Reconcile, StepState, WorkloadSummary};
 
@@ -48,7 +49,11 @@ pub(super) fn taken_back(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> 
 /// Back to the stable revision, at once.
 pub(super) fn rolled_back(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
     adopt_template(cx, workload);
-    cx.notify("Progressing", false, "workload has been rollback, then rollout is canceled");
+    cx.notify(
+        EventReason::Progressing,
+        false,
+        "workload has been rollback, then rollout is canceled",
+    );
     cx.go_on(Progress::Cancelling)
 }
 
@@ -89,7 +94,7 @@ fn released_again(cx: &mut Reconcile<'_>) -> Flow {
         return release::delete(cx, release);
     }
     let text = "workload continuous publishing canaryRevision, then restart publishing";
-    cx.notify("Progressing", false, text);
+    cx.notify(EventReason::Progressing, false, text);
     cx.status.canary = None;
     restore::accept_template(cx);
     cx.status.remove_condition(ConditionKind::Progressing);

@@ -4,6 +4,7 @@
 //! deleted. The mark is removed last; until then the webhook holds user changes.
 
 use super::{change, release, traffic};
+use crate::event::EventReason;
 use crate::front::rollout::cause::Awaited;
 use crate::front::rollout::{
     Action, Finalising, Phase, Policy, Reconcile, ReleasePhase, Stage, StepState,
@@ -104,5 +105,5 @@ fn warn(cx: &mut Reconcile<'_>, why: FinaliseCause, freeze: bool) {
              now on, without steps"
         ),
     };
-    cx.notify("WorkloadReleased", true, text);
+    cx.notify(EventReason::WorkloadReleased, true, text);
 }

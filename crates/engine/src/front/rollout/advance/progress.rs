@@ -2,6 +2,7 @@
 
 use super::finalise::{self, FinaliseCause};
 use super::{change, check, health, lost_nodes, release, restore, step, stranded, surge, traffic};
+use crate::event::EventReason;
 use crate::front::Style;
 use crate::front::rollout::cause::{Awaited, Progress};
 use crate::front::rollout::{
@@ -183,6 +184,6 @@ fn hold_again(cx: &mut Reconcile<'_>) -> Flow {
         "the in-progressing annotation was removed from {}; restoring it",
         cx.world.rollout.workload
     );
-    cx.notify("MarkRemoved", true, text);
+    cx.notify(EventReason::MarkRemoved, true, text);
     cx.act(Action::Hold)
 }

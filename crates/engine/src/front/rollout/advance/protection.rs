@@ -3,6 +3,7 @@
 //! The API server only calls the webhook for labelled workloads. Another writer can remove that label, and an
 //! operator may run without a webhook. Holding a change therefore never waits for the label.
 
+use crate::event::EventReason;
 use crate::front::rollout::{Action, Flow, Phase, Reconcile, WorkloadSummary};
 
 /// Whether the label has to be written before anything else happens.
@@ -33,7 +34,7 @@ pub(super) fn hold_late(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> F
         "a change of {} was not held when it was written: {reach}; the rest are held from now on",
         cx.world.rollout.workload
     );
-    cx.notify("ChangeNotHeld", true, text);
+    cx.notify(EventReason::ChangeNotHeld, true, text);
     cx.act(Action::Hold)
 }
 
@@ -45,5 +46,5 @@ pub(super) fn warn_of_skipped_steps(cx: &mut Reconcile<'_>, workload: &WorkloadS
          to find the revision to go back to: sluice history rollout/{} -n {}",
         rollout.workload, workload.replicas, rollout.name, rollout.namespace
     );
-    cx.notify("ChangeNotHeld", true, text);
+    cx.notify(EventReason::ChangeNotHeld, true, text);
 }

@@ -5,6 +5,7 @@
 
 use super::{change, check, progress, release};
 use crate::checkpoint::{Checkpoint, UnfinishedRelease};
+use crate::event::EventReason;
 use crate::front::rollout::cause::{NoStable, Progress};
 use crate::front::rollout::{
     Canary, ConditionKind, Flow, Phase, Reconcile, Stage, WorkloadSummary,
@@ -27,7 +28,7 @@ pub(super) fn resume(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Opti
     }
     if let Some(unfinished) = checkpoint.release.filter(|it| !it.stable.is_empty()) {
         let text = format!("the release goes on at step {} after a restore", unfinished.step);
-        cx.notify("Restored", false, text);
+        cx.notify(EventReason::Restored, false, text);
         go_on(cx, workload, unfinished);
         cx.status.check = check::recall(cx);
     } else if cx.status.history.stable().is_none() {

@@ -30,7 +30,7 @@ pub(super) fn propose(cx: &mut Reconcile<'_>) {
     let is_first = cx.status.condition(kind).is_none();
     if is_first {
         let message = format!("automatic rollback to revision {stable}: {cause}");
-        cx.notify(Reason::RolledBack.name(), true, message.clone());
+        cx.notify(Reason::RolledBack, true, message.clone());
         cx.status.set_condition(kind, true, Reason::RolledBack, message, cx.now);
     }
     let rejection = Rejection::new(&workload.update_revision, &cause, cx.now);

@@ -3,6 +3,7 @@
 use jiff::SignedDuration;
 
 use super::{change, check, health, release, traffic};
+use crate::event::EventReason;
 use crate::front::Style;
 use crate::front::rollout::cause::{Awaited, Progress, StepActivity};
 use crate::front::rollout::{
@@ -38,7 +39,7 @@ pub(super) fn next(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
                 return flow;
             }
             let text = format!("upgrade step({index}) canary pods with new versions done");
-            cx.notify("Progressing", false, text);
+            cx.notify(EventReason::Progressing, false, text);
             enter(cx, StepState::StepTrafficRouting)
         }
         StepState::StepTrafficRouting => {
@@ -79,7 +80,11 @@ fn jump(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
         if step > current && check::holds_step(cx) {
             return None;
         }
-        cx.notify("Jumped", false, format!("from step {current} to step {step}, as requested"));
+        cx.notify(
+            EventReason::Jumped,
+            false,
+            format!("from step {current} to step {step}, as requested"),
+        );
         return Some(change::go_to(cx, workload, step));
     }
     if let Some(canary) = &mut cx.status.canary {

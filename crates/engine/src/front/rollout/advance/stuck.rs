@@ -4,6 +4,7 @@ use jiff::SignedDuration;
 
 use super::traffic;
 use crate::deadline::Deadline;
+use crate::event::EventReason;
 use crate::explain::PodProblem;
 use crate::front::rollout::cause::Awaited;
 use crate::front::rollout::{ConditionKind, Reconcile};
@@ -14,7 +15,7 @@ pub(super) fn store(cx: &mut Reconcile<'_>, deadline: Deadline, awaited: Awaited
     if deadline.has_passed(now) {
         let text = format!("no progress for {}: {awaited}{}", words(deadline.limit), cause(cx));
         if !cx.is_stuck() {
-            cx.notify("Stuck", true, text.clone());
+            cx.notify(EventReason::Stuck, true, text.clone());
         }
         return cx.status.set_condition(kind, true, Reason::ProgressDeadlineExceeded, text, now);
     }

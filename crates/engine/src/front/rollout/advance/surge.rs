@@ -1,5 +1,6 @@
 //! Reports the Pods that a Deployment under the MinReadySeconds strategy starts while its Rollout is paused.
 
+use crate::event::EventReason;
 use crate::explain::pods;
 use crate::front::rollout::{Reconcile, WorkloadSummary};
 
@@ -20,6 +21,10 @@ pub(super) fn count(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
     canary.canary_ready_replicas = u32::try_from(ready).unwrap_or(u32::MAX);
     canary.message = format!("{} started on the new revision: {why}", pods(started));
     if is_new {
-        cx.notify("SurgeStarted", true, format!("Pods are starting on the new revision: {why}"));
+        cx.notify(
+            EventReason::SurgeStarted,
+            true,
+            format!("Pods are starting on the new revision: {why}"),
+        );
     }
 }

@@ -1,5 +1,6 @@
 //! Follows a Rollout's state transitions until it has to wait.
 
+use crate::event::EventReason;
 use crate::front::rollout::{Flow, Reconcile};
 
 /// Each state is entered once or twice at most, so only a cycle reaches this.
@@ -14,7 +15,7 @@ pub(super) fn follow(cx: &mut Reconcile<'_>, mut next: impl FnMut(&mut Reconcile
         "the Rollout changed state {LIMIT} times in one reconcile and may not progress; this is a bug in \
          Sluice, please report it with the Rollout's status"
     );
-    cx.notify("TooManyTransitions", true, text);
+    cx.notify(EventReason::TooManyTransitions, true, text);
 }
 
 #[cfg(test)]

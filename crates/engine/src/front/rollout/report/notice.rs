@@ -2,6 +2,7 @@
 
 use super::Report;
 use crate::checks;
+use crate::event::EventReason;
 use crate::front::rollout::{Canary, ConditionKind, Phase, Stage, Status, StepState};
 use crate::reason::Reason;
 
@@ -11,28 +12,34 @@ pub(super) fn report(cx: &mut Report<'_>) {
     let (was, is) = (cx.stored_stage, cx.stage());
     let began = |stage| is == stage && was != stage;
     if began(Stage::Paused) {
-        cx.notify("Paused", false, new.message.clone());
+        cx.notify(EventReason::Paused, false, new.message.clone());
     }
     if was == Stage::Paused && is == Stage::Rolling {
-        cx.notify("Resumed", false, "Rollout resumed");
+        cx.notify(EventReason::Resumed, false, "Rollout resumed");
     }
     if began(Stage::Completed) {
         let done = new.condition(ConditionKind::Succeeded).is_some_and(|it| it.holds);
-        let word = if done { "Completed" } else { "Canceled" };
-        cx.notify(word, false, new.message.clone());
+        let event = if done { EventReason::Completed } else { EventReason::Canceled };
+        cx.notify(event, false, new.message.clone());
     }
     if let (Some(before), Some(after)) = (&old.canary, &new.canary)
         && approved(before, after, cx.cut_short)
     {
-        cx.notify("Approved", false, format!("step {} is approved", before.current_step));
+        cx.notify(
+            EventReason::Approved,
+            false,
+            format!("step {} is approved", before.current_step),
+        );
     }
-    for (phase, word) in [(Phase::Disabled, "Disabled"), (Phase::Disabling, "Disabling")] {
+    for (phase, event) in
+        [(Phase::Disabled, EventReason::Disabled), (Phase::Disabling, EventReason::Disabling)]
+    {
         if new.phase == Some(phase) && old.phase != Some(phase) {
-            cx.notify(word, false, new.message.clone());
+            cx.notify(event, false, new.message.clone());
         }
     }
     if let Some(notice) = checks::notice(old.check.as_ref(), new.check.as_ref()) {
-        cx.notify(&notice.reason, notice.warning, notice.text);
+        cx.send(notice);
     }
     let blocked = |status: &Status| status.condition(ConditionKind::Blocked).cloned();
     if let Some(now) = blocked(&new).filter(|now| !now.reason.is_transient())
@@ -46,7 +53,7 @@ pub(super) fn report(cx: &mut Report<'_>) {
     if gone(&new) && !gone(old) {
         let name = &cx.world.rollout.workload;
         let text = format!("{name} does not exist; the release keeps its status and step");
-        cx.notify("WorkloadNotFound", true, text);
+        cx.notify(Reason::WorkloadNotFound, true, text);
     }
 }
 

@@ -31,7 +31,7 @@ fn at_risk(cx: &mut Report<'_>) {
     // An older CRD drops the list, and each Event would then trigger the next.
     if cx.status.condition(kind).is_none_or(|it| it.message != message) {
         for new in warnings.iter().filter(|it| !known.contains(it)) {
-            cx.notify(new.reason.name(), true, new.message.clone());
+            cx.notify(new.reason, true, new.message.clone());
         }
     }
     cx.set_condition(kind, true, first.reason, message);

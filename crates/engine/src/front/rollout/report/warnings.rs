@@ -13,7 +13,7 @@ pub(super) fn stranded_pods(cx: &mut Report<'_>) {
         return cx.remove_condition(kind);
     };
     if cx.status.condition(kind).is_none() {
-        cx.notify(reason.name(), true, stranded.to_string());
+        cx.notify(reason, true, stranded.to_string());
     }
     cx.set_condition(kind, true, reason, stranded.to_string());
 }
@@ -27,7 +27,7 @@ pub(super) fn changes_held(cx: &mut Report<'_>) {
     };
     let (reason, message) = (gap.reason(), gap.to_string());
     if cx.status.condition(kind).is_none_or(|before| before.reason != reason) {
-        cx.notify(reason.name(), true, message.clone());
+        cx.notify(reason, true, message.clone());
     }
     cx.set_condition(kind, false, reason, message);
 }

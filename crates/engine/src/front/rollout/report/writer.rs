@@ -2,8 +2,10 @@
 
 use std::ops::Deref;
 
+use crate::Named;
 use crate::explain::Details;
 use crate::front::rollout::{ConditionKind, Decision, Reconcile};
+use crate::notice::Notice;
 use crate::reason::Reason;
 
 /// A reconcile that has been decided. All of it can be read, but its step, routing, proposals and requeue can
@@ -52,8 +54,12 @@ impl Report<'_> {
         self.0.status.details.0 = details;
     }
 
-    pub(super) fn notify(&mut self, reason: &str, warning: bool, text: impl Into<String>) {
+    pub(super) fn notify(&mut self, reason: impl Named, warning: bool, text: impl Into<String>) {
         self.0.notify(reason, warning, text);
+    }
+
+    pub(super) fn send(&mut self, notice: Notice) {
+        self.0.notices.push(notice);
     }
 
     pub(super) fn warn_once(&mut self, reason: Reason, text: impl Into<String>) {
