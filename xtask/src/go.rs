@@ -9,6 +9,25 @@ use std::time::Duration;
 
 pub(crate) const FOLDER: &str = "tests/controlplane";
 
+/// Errors from the network, the proxy or a toolchain download. Outside CI they only skip the stages.
+const UNREACHABLE: &[&str] = &[
+    "dial tcp",
+    "no such host",
+    "connection refused",
+    "connection reset",
+    "timeout",
+    "proxyconnect",
+    "unexpected EOF",
+    "GOPROXY=off",
+    "toolchain not available",
+    "requires go >=",
+    "Too Many Requests",
+    "Internal Server Error",
+    "Bad Gateway",
+    "Service Unavailable",
+    "Gateway Timeout",
+];
+
 /// How often modules are asked for.
 const TRIES: u32 = 3;
 

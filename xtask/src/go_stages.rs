@@ -13,25 +13,6 @@ use std::process::Command;
 const LIGHT: [&str; 4] =
     ["./internal/audit", "./internal/kubelet", "./internal/pki", "./internal/plane"];
 
-/// Errors from the network, the proxy or a toolchain download. Outside CI they only skip the stages.
-const UNREACHABLE: &[&str] = &[
-    "dial tcp",
-    "no such host",
-    "connection refused",
-    "connection reset",
-    "timeout",
-    "proxyconnect",
-    "unexpected EOF",
-    "GOPROXY=off",
-    "toolchain not available",
-    "requires go >=",
-    "Too Many Requests",
-    "Internal Server Error",
-    "Bad Gateway",
-    "Service Unavailable",
-    "Gateway Timeout",
-];
-
 /// The stage 'go': format, vet, and the tests that need no control plane.
 pub(crate) fn own_tests(run: &Run) -> anyhow::Result<()> {
     run.require_go()?;

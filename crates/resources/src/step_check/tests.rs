@@ -25,7 +25,7 @@ fn stored() -> Value {
     })
 }
 
-fn read(stored: Value) -> gate::CheckStatus {
+fn read(stored: Value) -> checks::CheckStatus {
     serde_json::from_value::<CheckStatus>(stored).unwrap().to_engine()
 }
 
