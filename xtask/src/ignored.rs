@@ -123,7 +123,7 @@ mod tests {
     #[test]
     fn the_reason_and_the_binary_pick_the_stage() {
         let (packaging, live) =
-            ("crates/cli/tests/packaging/main.rs", "tests/differential/tests/live.rs");
+            ("crates/cli/tests/packaging/main.rs", "tests/differential/tests/differential/main.rs");
         for (source, reason, group, programs) in [
             (live, "slow", Group::Slow, ""),
             (packaging, "very slow", Group::VerySlow, ""),

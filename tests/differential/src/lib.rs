@@ -1,9 +1,9 @@
 //! Compares the embedded cluster's responses with a real control plane's.
 //!
-//! `tests/recorded.rs` replays exchanges recorded from a real server. `tests/live.rs` runs handwritten and
-//! seeded sequences on both clusters; `tests/sequences.rs` uses the saved real responses to the handwritten
+//! `recorded.rs` replays exchanges recorded from a real server. `live.rs` runs handwritten and
+//! seeded sequences on both clusters; `sequences.rs` uses the saved real responses to the handwritten
 //! ones. Their accepted differences are in [`normal`] and, each with a reason, in [`allowed`].
-//! `tests/kubectl.rs` compares the output of a stock `kubectl`, with its accepted differences in [`kubectl`].
+//! `kubectl.rs` compares the output of a stock `kubectl`, with its accepted differences in [`kubectl`].
 
 pub mod allowed;
 pub mod compared;

@@ -35,7 +35,7 @@ pub fn again(test: &str, seed: u64, kept: &[usize]) -> String {
     let words: Vec<String> = kept.iter().map(usize::to_string).collect();
     format!(
         "SLUICE_DIFFERENTIAL_SEED={seed} SLUICE_DIFFERENTIAL_KEEP={} cargo test -p differential \
-         --test {test} -- --ignored --nocapture",
+         --test differential {test}:: -- --ignored --nocapture",
         words.join(",")
     )
 }

@@ -15,8 +15,8 @@ pub mod outages;
 #[macro_use]
 mod registry;
 mod scenario;
-mod batches;
-mod bedrock;
+mod rollout;
+mod statefulset_rollout;
 
 pub use env::{Env, Failure, Outcome};
 pub use order::longest_first;

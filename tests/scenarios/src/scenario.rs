@@ -7,8 +7,8 @@ use crate::env::{Env, Outcome};
 
 /// All themes, whichever resource they are of; no two have one name.
 mod themes {
-    pub(super) use crate::batches::*;
-    pub(super) use crate::bedrock::*;
+    pub(super) use crate::rollout::*;
+    pub(super) use crate::statefulset_rollout::*;
 }
 
 /// One scenario.

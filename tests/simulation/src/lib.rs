@@ -1,8 +1,8 @@
 //! The whole operator on the embedded cluster, in virtual time, with seeded faults.
 //!
 //! [`harness`] starts cluster and operator; [`recorder`] records every operator request and has each write
-//! checked; [`pods`] has the shared checks; [`testbed`] runs user actions, faults, crashes and restores. [`bedrock`] and
-//! [`batches`] each have four parts: stored state (`snapshot`), seeded user actions (`script`), invariants for
+//! checked; [`pods`] has the shared checks; [`testbed`] runs user actions, faults, crashes and restores. [`statefulset_rollout`] and
+//! [`rollout`] each have four parts: stored state (`snapshot`), seeded user actions (`script`), invariants for
 //! writes (`writes`), and the run that combines them (`run`). [`order`] runs both resources with zones
 //! and a leader, [`checks`] with a Prometheus, and [`traffic`] with Services and routes.
 
@@ -13,8 +13,8 @@ mod stable;
 mod backup;
 mod seeds;
 pub mod testbed;
-pub mod bedrock;
-pub mod batches;
+pub mod statefulset_rollout;
+pub mod rollout;
 pub mod order;
 pub mod checks;
 pub mod traffic;

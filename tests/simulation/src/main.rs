@@ -1,9 +1,11 @@
 //! Runs seeds by hand: `cargo xtask simulate --seed 17`.
 
 use clap::Parser;
-use simulation::batches::kind::{KRUISE, Kind, NATIVE};
-use simulation::batches::script::Script;
-use simulation::{FaultMode, Report, batches, bedrock, checks, in_virtual_time, order, traffic};
+use simulation::rollout::kind::{KRUISE, Kind, NATIVE};
+use simulation::rollout::script::Script;
+use simulation::{
+    FaultMode, Report, checks, in_virtual_time, order, rollout, statefulset_rollout, traffic,
+};
 
 /// Runs simulations of the whole operator and says which promises were broken.
 #[derive(Parser)]
@@ -17,29 +19,29 @@ struct Flags {
     /// The rate of each kind of fault.
     #[arg(long, default_value_t = 0.02)]
     rate: f64,
-    /// Run a Rollout in batches, instead of a StatefulsetRollout.
+    /// Run a Rollout instead of a StatefulsetRollout.
     #[arg(long)]
-    batches: bool,
-    /// In batches: of a workload of Kruise, instead of one of Kubernetes.
+    rollout: bool,
+    /// With --rollout: of a workload of Kruise, instead of one of Kubernetes.
     #[arg(long)]
     kruise: bool,
     /// Connect the StatefulsetRollout to the fake services. Seeds then include outages of each.
-    #[arg(long, conflicts_with = "batches")]
+    #[arg(long, conflicts_with = "rollout")]
     services: bool,
-    /// In batches: of a Deployment under the MinReadySeconds strategy.
+    /// With --rollout: of a Deployment under the MinReadySeconds strategy.
     #[arg(long, conflicts_with_all = ["kruise", "pods"])]
     min_ready: bool,
     /// Run among Helm, scaling to zero, restores from a backup and automatic rollbacks.
     #[arg(long, conflicts_with_all = ["services", "min_ready", "pods"])]
     neighbours: bool,
     /// Run either resource zone by zone and with the leader last, among lost Pods and a moving leader.
-    #[arg(long, conflicts_with_all = ["batches", "services", "neighbours", "pods"])]
+    #[arg(long, conflicts_with_all = ["rollout", "services", "neighbours", "pods"])]
     order: bool,
     /// Run either resource with checks, among restarts of the operator and outages of Prometheus.
-    #[arg(long, conflicts_with_all = ["batches", "services", "neighbours", "order", "pods"])]
+    #[arg(long, conflicts_with_all = ["rollout", "services", "neighbours", "order", "pods"])]
     checks: bool,
     /// Run a Rollout that routes traffic, in any style and through any provider.
-    #[arg(long, conflicts_with_all = ["batches", "services", "neighbours", "order", "checks", "pods"])]
+    #[arg(long, conflicts_with_all = ["rollout", "services", "neighbours", "order", "checks", "pods"])]
     traffic: bool,
     /// Print every request of the operator.
     #[arg(long)]
@@ -47,7 +49,7 @@ struct Flags {
     /// Measure one rollout of that many Pods instead: a tenth at a time, 20 s each to start up.
     #[arg(long)]
     pods: Option<u32>,
-    /// Of which kind they are, in batches.
+    /// Of which kind they are, with --rollout.
     #[arg(long, default_value = "Deployment")]
     kind: String,
 }
@@ -55,7 +57,7 @@ struct Flags {
 fn main() -> std::process::ExitCode {
     let flags = Flags::parse();
     match flags.pods {
-        Some(pods) if flags.batches => return measure_batches(&flags.kind, pods),
+        Some(pods) if flags.rollout => return measure_batches(&flags.kind, pods),
         Some(pods) => return measure(pods, flags.services),
         None => {}
     }
@@ -64,12 +66,12 @@ fn main() -> std::process::ExitCode {
     for seed in flags.seed..flags.seed + flags.seeds {
         let fault_mode = FaultMode::Rate(seed, flags.rate);
         let script = match (flags.neighbours, flags.min_ready) {
-            (true, _) => batches::neighbours::script(seed, kinds),
+            (true, _) => rollout::neighbours::script(seed, kinds),
             (false, true) => Script::min_ready(seed),
             (false, false) => Script::of(seed, kinds),
         };
-        let report = match flags.batches {
-            true => in_virtual_time(batches::run_script(seed, &script, fault_mode)),
+        let report = match flags.rollout {
+            true => in_virtual_time(rollout::run_script(seed, &script, fault_mode)),
             false if flags.order => {
                 let script = order::Script::of(seed);
                 if flags.log {
@@ -91,19 +93,19 @@ fn main() -> std::process::ExitCode {
                 }
                 in_virtual_time(traffic::run_script(seed, &script, &fault_mode))
             }
-            false if flags.neighbours => in_virtual_time(bedrock::run_script(
+            false if flags.neighbours => in_virtual_time(statefulset_rollout::run_script(
                 seed,
-                &bedrock::neighbours::script(seed),
+                &statefulset_rollout::neighbours::script(seed),
                 fault_mode,
             )),
-            false if flags.services => in_virtual_time(bedrock::run_script(
+            false if flags.services => in_virtual_time(statefulset_rollout::run_script(
                 seed,
-                &bedrock::outages::script(seed),
+                &statefulset_rollout::outages::script(seed),
                 fault_mode,
             )),
-            false => in_virtual_time(bedrock::run_seed(seed, fault_mode)),
+            false => in_virtual_time(statefulset_rollout::run_seed(seed, fault_mode)),
         };
-        if flags.log && flags.batches {
+        if flags.log && flags.rollout {
             println!("{script:#?}");
         }
         failed += u64::from(!report.broken.is_empty());
@@ -121,7 +123,7 @@ fn measure_batches(kind: &str, pods: u32) -> std::process::ExitCode {
         return std::process::ExitCode::FAILURE;
     };
     let began = std::time::Instant::now();
-    let batches = in_virtual_time(batches::bench::release(kind, pods, 1));
+    let batches = in_virtual_time(rollout::bench::release(kind, pods, 1));
     println!("{kind} of {pods} Pods, 1 s each to start up, steps 20/60/100 %, pauses of 1 s");
     println!("wall time {:.2} s, creation of the Pods included", began.elapsed().as_secs_f64());
     for (number, batch) in batches.iter().enumerate() {
@@ -137,8 +139,12 @@ fn measure_batches(kind: &str, pods: u32) -> std::process::ExitCode {
 #[expect(clippy::disallowed_methods, reason = "wall time is what is measured")]
 fn measure(pods: u32, services: bool) -> std::process::ExitCode {
     let began = std::time::Instant::now();
-    let cost =
-        in_virtual_time(simulation::bedrock::bench::roll(pods, pods.div_ceil(10), 20, services));
+    let cost = in_virtual_time(simulation::statefulset_rollout::bench::roll(
+        pods,
+        pods.div_ceil(10),
+        20,
+        services,
+    ));
     let wall = began.elapsed();
     let ratio = cost.took.as_secs_f64() / cost.least.as_secs_f64();
     println!("{pods} Pods, {} at a time, 20 s each to start up", pods.div_ceil(10));

@@ -14,8 +14,8 @@ use slack::Workspace;
 use tokio::task::JoinHandle;
 
 use crate::Harness;
-use crate::bedrock::snapshot::Snapshot;
 use crate::pods::{NAME, is_ready};
+use crate::statefulset_rollout::snapshot::Snapshot;
 
 /// An operator's clients for `services`.
 pub fn integrations(services: &Services) -> Integrations {

@@ -1,7 +1,7 @@
 //! What users did to the original, done to Sluice: wherever the original came to rest, so has the whole of
 //! Sluice, with the same numbers.
 //!
-//! The recordings are those that decisions are held against (`crates/engine/tests/rollout/recorded`); there only
+//! The recordings are those that decisions are held against (`crates/engine/tests/engine/rollout/recorded`); there only
 //! the status of the Rollout is decided, here Sluice moves the Pods as well.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -348,7 +348,7 @@ async fn play(kind: Kind, case: &str, text: &str) -> Differences {
 /// Recordings whose names begin so, by name.
 fn recorded(word: &str) -> BTreeMap<String, String> {
     let directory =
-        concat!(env!("CARGO_MANIFEST_DIR"), "/../../crates/engine/tests/rollout/recorded");
+        concat!(env!("CARGO_MANIFEST_DIR"), "/../../crates/engine/tests/engine/rollout/recorded");
     let files = std::fs::read_dir(Path::new(directory)).unwrap();
     let files = files.map(|file| file.unwrap().path());
     let name = |path: &Path| path.file_stem().unwrap().to_str().unwrap().to_owned();

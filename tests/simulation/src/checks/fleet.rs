@@ -6,8 +6,8 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use fakeservices::{FakePrometheus, Sample};
 use simcluster::object::Object;
 
-use crate::batches::snapshot::image;
 use crate::pods::is_ready;
+use crate::rollout::snapshot::image;
 
 /// Shared with the fake's metrics.
 #[derive(Clone, Default)]

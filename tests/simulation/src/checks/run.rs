@@ -13,10 +13,10 @@ use tokio::time::Instant;
 
 use super::fleet::Fleet;
 use super::script::{Mishap, PERCENTS, Release, Script, Version, WATCHED_SECONDS};
-use crate::batches::run::{WebhookSlot, register_webhooks};
-use crate::batches::snapshot::image;
-use crate::bedrock;
 use crate::pods::{self, NAME, NAMESPACE, count, is_live, is_ready};
+use crate::rollout::run::{WebhookSlot, register_webhooks};
+use crate::rollout::snapshot::image;
+use crate::statefulset_rollout;
 use crate::testbed::{FaultMode, Report, Testbed};
 
 const TICK: Duration = Duration::from_millis(500);
@@ -141,7 +141,7 @@ impl Run<'_> {
     }
 
     async fn roll(&mut self, image: &str) {
-        let mut patch = bedrock::script::image(image);
+        let mut patch = statefulset_rollout::script::image(image);
         if image.contains("restarting") {
             patch["spec"]["statefulset"]["spec"]["template"]["metadata"] =
                 json!({"annotations": {"simcluster.sluice.dev/crash-after": "14s"}});

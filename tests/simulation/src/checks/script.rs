@@ -3,8 +3,8 @@
 use fakeservices::Outage;
 use simcluster::json::{Value, json};
 
-use crate::batches::kind::{Kind, NATIVE};
-use crate::{batches, bedrock};
+use crate::rollout::kind::{Kind, NATIVE};
+use crate::{rollout, statefulset_rollout};
 
 /// From reaching a step to the earliest look that can pass it: the warm-up and nine intervals.
 pub(super) const WATCHED_SECONDS: i64 = 5 + 9 * 5;
@@ -105,11 +105,11 @@ impl Script {
         let mut objects =
             vec![("/apis/sluice.dev/v1alpha1/namespaces/default/rolloutchecks".into(), check)];
         let mut rollout = match self.kind {
-            None => bedrock::script::rollout(&self.by_percent(), image),
+            None => statefulset_rollout::script::rollout(&self.statefulset_rollout_start(), image),
             Some(kind) => {
-                let start = self.in_batches(kind);
-                objects.push((kind.path(), batches::script::workload(&start, image)));
-                batches::script::rollout(&start)
+                let start = self.rollout_start(kind);
+                objects.push((kind.path(), rollout::script::workload(&start, image)));
+                rollout::script::rollout(&start)
             }
         };
         if self.routed {
@@ -141,8 +141,8 @@ impl Script {
         if self.kind.is_some_and(|kind| kind.nodes) { 3 } else { 5 }
     }
 
-    fn by_percent(&self) -> bedrock::script::Start {
-        bedrock::script::Start {
+    fn statefulset_rollout_start(&self) -> statefulset_rollout::script::Start {
+        statefulset_rollout::script::Start {
             replicas: self.replicas(),
             budget: None,
             management: "Parallel",
@@ -156,9 +156,9 @@ impl Script {
     }
 
     /// The first step is timed, and the second needs an approval.
-    fn in_batches(&self, kind: &'static Kind) -> batches::script::Start {
+    fn rollout_start(&self, kind: &'static Kind) -> rollout::script::Start {
         let [first, second, last] = PERCENTS.map(|percent| format!("{percent}%"));
-        batches::script::Start {
+        rollout::script::Start {
             kind,
             replicas: self.replicas(),
             management: "Parallel",

@@ -11,8 +11,8 @@ use simcluster::json::Value;
 use simcluster::object::{Key, NODES, Object, PODS};
 use simcluster::server::Server;
 
-use crate::batches::snapshot::image;
 use crate::pods::{NAMESPACE, is_ready};
+use crate::rollout::snapshot::image;
 
 /// The label of Nodes that names their zone.
 pub(super) const ZONE: &str = "topology.kubernetes.io/zone";

@@ -12,11 +12,11 @@ use tokio::time::Instant;
 
 use super::ledger::{self, Ledger, ROLE, ZONE, leads, name};
 use super::script::{Script, Step};
-use crate::batches::snapshot::image;
 use crate::pods::{self, NAME, NAMESPACE, is_ready, removed_pod};
 use crate::recorder::{AfterWrite, CACHE_LAG, RequestRecorder};
+use crate::rollout::snapshot::image;
 use crate::testbed::{FaultMode, Report, Testbed};
-use crate::{batches, bedrock};
+use crate::{rollout, statefulset_rollout};
 
 pub(crate) const STATEFULSET_ROLLOUTS: &str =
     "/apis/bedrock.operator.slack.com/v1/namespaces/default/statefulsetrollouts";
@@ -74,9 +74,9 @@ fn check_write(recorder: &RequestRecorder, method: &str, path: &str) -> Option<A
         true => {
             let key = Key::new(pods::RELEASES, NAMESPACE, NAME);
             let release = recorder.server.view().get(&key).cloned().unwrap_or_default();
-            (batches::writes::check_write(recorder, method, path), release)
+            (rollout::writes::check_write(recorder, method, path), release)
         }
-        false => (bedrock::writes::check_write(recorder, method, path), rollout),
+        false => (statefulset_rollout::writes::check_write(recorder, method, path), rollout),
     };
     let parts: Vec<&str> = path.split('/').collect();
     let Some(pod) = removed_pod(method, &parts).map(str::to_owned) else { return usual };
@@ -241,7 +241,7 @@ impl Run<'_> {
     async fn roll(&mut self, image: String, percent: u8) {
         let (now, rollback) = (self.testbed.recorder.now(), image == self.stable);
         self.with_ledger(|ledger| ledger.begin(&image, rollback, now));
-        let mut patch = bedrock::script::image(&image);
+        let mut patch = statefulset_rollout::script::image(&image);
         let collection = if let Some(kind) = self.script.kind {
             patch = patch["spec"]["statefulset"].take();
             kind.path()

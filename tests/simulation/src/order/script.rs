@@ -3,8 +3,8 @@
 use simcluster::json::{Value, json};
 
 use super::ledger::{Promises, ROLE, ZONE};
-use crate::batches::kind::{Kind, NATIVE};
-use crate::{batches, bedrock};
+use crate::rollout::kind::{Kind, NATIVE};
+use crate::{rollout, statefulset_rollout};
 
 /// One thing that happens.
 #[derive(Clone, Debug)]
@@ -98,9 +98,9 @@ impl Script {
         let (collection, mut rollout) = match self.kind {
             None => (super::run::STATEFULSET_ROLLOUTS, self.statefulset_rollout(image)),
             Some(kind) => {
-                let start = self.in_batches(kind);
-                objects.push((kind.path(), batches::script::workload(&start, image)));
-                (super::run::ROLLOUTS, batches::script::rollout(&start))
+                let start = self.rollout_start(kind);
+                objects.push((kind.path(), rollout::script::workload(&start, image)));
+                (super::run::ROLLOUTS, rollout::script::rollout(&start))
             }
         };
         if self.annotated {
@@ -109,7 +109,7 @@ impl Script {
         objects.push((collection.to_owned(), rollout));
         objects.extend(self.budget.map(|at_once| {
             // The only bound that Kubernetes computes for a DaemonSet too.
-            let mut budget = bedrock::script::budget(&Value::Null);
+            let mut budget = statefulset_rollout::script::budget(&Value::Null);
             budget["spec"]["minAvailable"] = json!(self.replicas - at_once);
             ("/apis/policy/v1/namespaces/default/poddisruptionbudgets".to_owned(), budget)
         }));
@@ -131,7 +131,7 @@ impl Script {
     }
 
     fn statefulset_rollout(&self, image: &str) -> Value {
-        let start = bedrock::script::Start {
+        let start = statefulset_rollout::script::Start {
             replicas: self.replicas,
             budget: None,
             management: self.management,
@@ -142,14 +142,14 @@ impl Script {
             applier: false,
             rolls_back: false,
         };
-        let mut rollout = bedrock::script::rollout(&start, image);
+        let mut rollout = statefulset_rollout::script::rollout(&start, image);
         // Longer than any Pod is sick.
         rollout["spec"]["progressDeadlineSeconds"] = json!(600);
         rollout
     }
 
-    fn in_batches(&self, kind: &'static Kind) -> batches::script::Start {
-        batches::script::Start {
+    fn rollout_start(&self, kind: &'static Kind) -> rollout::script::Start {
+        rollout::script::Start {
             kind,
             replicas: self.replicas,
             management: self.management,

@@ -6,8 +6,8 @@ use simcluster::object::{Object, PODS};
 
 use super::network::{MARKED, ORDINARY, ROUTES, SERVICES, backends, get, items, selects, text};
 use super::script::{GATE, ROUTE};
-use crate::batches::snapshot::image;
 use crate::pods::{NAME, NAMESPACE, is_live};
+use crate::rollout::snapshot::image;
 
 #[derive(Default)]
 pub(super) struct Proxy {

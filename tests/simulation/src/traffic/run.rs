@@ -17,9 +17,9 @@ use super::proxy::Proxy;
 use super::reaction::ReactionClock;
 use super::scene::{Revisions, Scene};
 use super::script::{FIRST_IMAGE, Script, Style};
-use crate::batches::run::{WebhookSlot, register_webhooks};
-use crate::batches::snapshot::image;
 use crate::pods::{self, NAME, NAMESPACE, count, is_ready};
+use crate::rollout::run::{WebhookSlot, register_webhooks};
+use crate::rollout::snapshot::image;
 use crate::testbed::{FaultMode, Report, Testbed};
 
 const TICK: Duration = Duration::from_millis(500);

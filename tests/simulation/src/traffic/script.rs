@@ -2,9 +2,9 @@
 
 use simcluster::json::{Value, json};
 
-use crate::batches;
-use crate::batches::kind::Kind;
 use crate::order::ROLLOUTS;
+use crate::rollout;
+use crate::rollout::kind::Kind;
 
 pub(super) const ROUTE: &str =
     "/apis/gateway.networking.k8s.io/v1/namespaces/default/httproutes/web";
@@ -122,7 +122,7 @@ pub enum Mishap {
 impl Script {
     /// The workload and its Rollout, each with its collection.
     pub(super) fn objects(&self) -> [(String, Value); 2] {
-        let start = batches::script::Start {
+        let start = rollout::script::Start {
             kind: self.kind,
             replicas: self.replicas,
             management: "Parallel",
@@ -151,9 +151,9 @@ impl Script {
         if self.style == Style::Canary {
             strategy["enableExtraWorkloadForCanary"] = json!(true);
         }
-        let mut rollout = batches::script::rollout(&start);
+        let mut rollout = rollout::script::rollout(&start);
         rollout["spec"]["strategy"] = json!({(self.field()): strategy});
-        let mut workload = batches::script::workload(&start, FIRST_IMAGE);
+        let mut workload = rollout::script::workload(&start, FIRST_IMAGE);
         workload["spec"]["template"]["spec"] = self.pod_spec(FIRST_IMAGE);
         [(self.kind.path(), workload), (ROLLOUTS.into(), rollout)]
     }

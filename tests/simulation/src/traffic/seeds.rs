@@ -3,7 +3,7 @@
 use fastrand::Rng;
 
 use super::script::{Cue, Mishap, Provider, Script, Step, Style, Traffic};
-use crate::batches::kind::{KRUISE, Kind, NATIVE};
+use crate::rollout::kind::{KRUISE, Kind, NATIVE};
 
 impl Script {
     /// The script of `seed`. Any six seeds in a row have each style with each provider.

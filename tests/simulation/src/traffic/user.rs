@@ -9,9 +9,9 @@ use super::network::text;
 use super::run::{PATIENCE, REPAIR, Run};
 use super::scene::reason;
 use super::script::{Cue, Mishap, Style, Traffic};
-use crate::batches::snapshot::image;
 use crate::order::ROLLOUTS;
 use crate::pods::{NAME, NAMESPACE, count, number};
+use crate::rollout::snapshot::image;
 
 /// How long the user looks at a step before acting.
 const LOOK: Duration = Duration::from_secs(8);
