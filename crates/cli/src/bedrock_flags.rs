@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bedrock::pod_security::Target;
 use bedrock::{Bedrock, Objects, RenderInput};
+use manifests::{ManifestFile, ManifestSet};
+use manifests::{ManifestFile, ManifestSet};
 use release::decide::version;
 use release::model::{GitSource, Moment, VersionRequest};
 
 use crate::bedrock_file::{self, only, usage};
-use crate::command::lint::bedrock::is_bedrock;
 use crate::exit::Failure;
 use crate::stderr::print_error;
 
@@ -87,19 +88,19 @@ impl BedrockFlags {
     /// The one `bedrock.yaml` among the files.
     pub(crate) fn file<'a>(
         &self,
-        files: &'a [(String, String)],
-    ) -> Result<Option<&'a (String, String)>, Failure> {
-        let found: Vec<_> = files.iter().filter(|(name, text)| is_bedrock(name, text)).collect();
-        let why = match (found.as_slice(), files) {
+        set: &'a ManifestSet,
+    ) -> Result<Option<&'a ManifestFile>, Failure> {
+        let found: Vec<_> = set.files().iter().filter(|it| it.is_bedrock()).collect();
+        let why = match (found.as_slice(), set.files()) {
             ([], _) if !self.is_given() => return Ok(None),
             // Its syntax error says more than that it was not recognized.
-            ([], [file]) if resources::parse(&file.1).is_err() => return Ok(Some(file)),
+            ([], [file]) if file.error.is_some() => return Ok(Some(file)),
             ([], _) => {
                 "the files have no bedrock.yaml, which flags such as --stage are for".to_owned()
             }
             ([file], _) => return Ok(Some(*file)),
             (several, _) => {
-                let names = Vec::from_iter(several.iter().map(|(name, _)| name.as_str()));
+                let names = Vec::from_iter(several.iter().map(|it| it.name.as_str()));
                 format!("give one bedrock.yaml at a time: {}", names.join(", "))
             }
         };

@@ -4,16 +4,18 @@ use std::collections::BTreeSet;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use manifests::ManifestSet;
+use manifests::lint::{LocatedFinding, lint};
+
 use crate::exit::Failure;
+use crate::show;
+use crate::show::paint::Paint;
 
 /// The files that count in a folder.
 const EXTENSIONS: [&str; 3] = ["yaml", "yml", "json"];
 
-/// The name and text of each file. A file that is named twice is read once.
-pub(crate) fn read_all(
-    paths: &[PathBuf],
-    recursive: bool,
-) -> Result<Vec<(String, String)>, Failure> {
+/// Reads and parses the files. A file that is named twice is read once.
+pub(crate) fn read_all(paths: &[PathBuf], recursive: bool) -> Result<ManifestSet, Failure> {
     let mut files = Vec::new();
     for path in paths {
         let found = if path.is_dir() { folder(path, recursive)? } else { vec![path.clone()] };
@@ -28,7 +30,31 @@ pub(crate) fn read_all(
     }
     let mut seen = BTreeSet::new();
     files.retain(|path| seen.insert(path.canonicalize().unwrap_or_else(|_| path.clone())));
-    files.iter().map(|path| Ok((name(path), read(path)?))).collect()
+    let texts = files.iter().map(|path| Ok((name(path), read(path)?)));
+    texts.collect::<Result<_, _>>().map(ManifestSet::parse)
+}
+
+/// Fails with the first errors of the files, if they have any. Otherwise returns their warnings.
+pub(crate) fn require_valid(set: &ManifestSet) -> Result<Vec<String>, Failure> {
+    without_errors(&lint(set).remarks)
+}
+
+/// Fails if a file of Kubernetes objects cannot be parsed.
+pub(crate) fn require_parsed(set: &ManifestSet) -> Result<(), Failure> {
+    without_errors(&Vec::from_iter(set.files().iter().filter_map(LocatedFinding::malformed)))
+        .map(drop)
+}
+
+fn without_errors(findings: &[LocatedFinding]) -> Result<Vec<String>, Failure> {
+    let line = |it| show::lint::line(it, Paint::default());
+    let errors = Vec::from_iter(findings.iter().filter(|it| it.is_error()).take(5).map(line));
+    if errors.is_empty() {
+        return Ok(findings.iter().map(line).collect());
+    }
+    Err(Failure::Failed(format!(
+        "invalid manifest; see `sluice lint` for all findings\n{}",
+        errors.join("\n")
+    )))
 }
 
 fn folder(path: &Path, recursive: bool) -> Result<Vec<PathBuf>, Failure> {
@@ -93,7 +119,7 @@ mod tests {
         }
         let texts = |recursive| -> Vec<String> {
             let files = read_all(&[path(""), path("b.yml")], recursive).unwrap();
-            files.into_iter().map(|(_, text)| text).collect()
+            files.files().iter().map(|it| it.text.clone()).collect()
         };
         assert_eq!(texts(false), ["a.json", "b.yml"]);
         assert_eq!(texts(true), ["a.json", "b.yml", "sub/c.yaml"]);

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use cluster::workload::template_differs;
 use cluster::{Front, rollback};
+use manifests::Manifest;
 use resources::rollout::names::{CONTROLLER_REVISION_HASH, POD_TEMPLATE_HASH};
 use resources::update_rules::ANNOTATIONS;
 use serde_json::{Value, json};
@@ -11,8 +12,8 @@ use simcluster::behaviour::View;
 use simcluster::object::{self, CONTROLLER_REVISIONS, PODS, REPLICASETS};
 use view::workload::replicas;
 
+use crate::files::{as_workload, collection_of, path_of, text};
 use crate::harness::send;
-use crate::manifests::{Manifest, collection_of, path_of, text, workload_of};
 use crate::record::Recorder;
 use crate::report::{Release, Time};
 use crate::stage::{Stage, has_code, message, remove_check};
@@ -70,7 +71,7 @@ impl Stage<'_> {
             let object = json!({
                 "apiVersion": stored["apiVersion"], "kind": stored["kind"], "metadata": metadata,
             });
-            Manifest::new("the cluster".to_owned(), object, &subject.namespace)
+            Manifest::new("the cluster", object).applied(&subject.namespace)
         });
         if release == Release::MadeUp {
             let own = owner.object.pointer(&path).or(stored.pointer(&path)).unwrap_or(running);
@@ -121,7 +122,7 @@ impl Stage<'_> {
 
     /// The Pod template of a manifest as the API server would store it.
     pub(crate) async fn defaulted_template(&self, owner: &Manifest) -> Result<Value, Error> {
-        let mut workload = workload_of(&owner.object);
+        let mut workload = as_workload(&owner.object);
         let path = format!("{}?dryRun=All", collection_of(&workload));
         let name = text(&workload["metadata"]["name"]).to_owned();
         if self.workload().is_some() {
@@ -131,7 +132,7 @@ impl Stage<'_> {
             Ok(mut stored) => Ok(stored["spec"]["template"].take()),
             Err(error) => {
                 let own = format!("{name:?}");
-                Err(owner.error(message(&error).replacen("\"copy\"", &own, 1)))
+                Err(Error::at(owner, message(&error).replacen("\"copy\"", &own, 1)))
             }
         }
     }
@@ -140,9 +141,10 @@ impl Stage<'_> {
     pub(crate) async fn apply_companion(&self, manifest: &Manifest) -> Result<(), Error> {
         let is_budget = manifest.object["kind"] == "PodDisruptionBudget";
         if is_budget && manifest.object["apiVersion"] != "policy/v1" {
-            return Err(
-                manifest.error("Kubernetes no longer serves its apiVersion; write policy/v1")
-            );
+            return Err(Error::at(
+                manifest,
+                "Kubernetes no longer serves its apiVersion; write policy/v1",
+            ));
         }
         self.apply(manifest, if is_budget { &["/spec"] } else { &[] }).await
     }
@@ -179,7 +181,7 @@ impl Stage<'_> {
                 send(&self.client, "PATCH", &path, &object).await
             }
         };
-        written.map(drop).map_err(|error| manifest.error(message(&error)))
+        written.map(drop).map_err(|error| Error::at(manifest, message(&error)))
     }
 }
 

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use simcluster::behaviour::node::LOST;
 
-use crate::manifests::text;
+use crate::files::text;
 
 /// A live Pod for the embedded kubelet, which expects each container's status in the spec's order
 /// and with the spec's image.

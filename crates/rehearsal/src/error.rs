@@ -1,5 +1,6 @@
 //! Why a rehearsal has no report. A rollout that goes wrong is a report, not an error.
 
+use manifests::Manifest;
 use thiserror::Error;
 use verbs::VerbError;
 
@@ -24,4 +25,12 @@ pub enum Error {
     /// The embedded cluster failed.
     #[error("the rehearsal broke off: {0}")]
     Embedded(String),
+}
+
+impl Error {
+    pub(crate) fn at(manifest: &Manifest, problem: impl Into<String>) -> Self {
+        let kind = manifest.object["kind"].as_str().unwrap_or_default();
+        let object = format!("{kind} {}", manifest.name());
+        Self::Manifest { place: manifest.place(), object, problem: problem.into() }
+    }
 }

@@ -3,18 +3,25 @@
 use std::collections::BTreeMap;
 
 use cluster::Front;
+use manifests::{Manifest, ManifestSet};
 use verbs::name::{NamedKind, RolloutName};
 use verbs::{Session, group};
 
-use crate::manifests::{Manifest, text, workload_of};
+use crate::files::{as_workload, text};
 use crate::report::Group;
 use crate::{Error, MAX_PODS, Options, Rehearsal};
 
 impl Rehearsal {
     /// The release of a rollout's manifests, from an earlier version that runs on all Pods.
-    pub fn of_files(rollout: &Manifest, all: &[Manifest], options: Options) -> Result<Self, Error> {
+    ///
+    /// Here and in [`Self::of_cluster`], the set is [`ManifestSet::applied`].
+    pub fn of_files(
+        rollout: &Manifest,
+        all: &ManifestSet,
+        options: Options,
+    ) -> Result<Self, Error> {
         let mut own = Self::alone_of_files(rollout, all, options)?;
-        for peer in own.other_rollouts(all).into_values() {
+        for peer in own.other_rollouts(all.rollouts()).into_values() {
             if own.shares_group(peer) {
                 own.peers.push(Self::alone_of_files(peer, all, own.peer_options())?);
             }
@@ -26,7 +33,7 @@ impl Rehearsal {
     pub async fn of_cluster(
         session: &Session,
         name: &RolloutName,
-        all: &[Manifest],
+        all: &ManifestSet,
         options: Options,
     ) -> Result<Self, Error> {
         let mut own = Self::alone_of_cluster(session, name, all, options).await?;
@@ -43,7 +50,7 @@ impl Rehearsal {
             }
             own.peers.push(peer);
         }
-        if own.files.applied().next().is_none() && !all.is_empty() {
+        if own.files.applied().next().is_none() && all.manifests().next().is_some() {
             return Err(Error::Option(format!(
                 "the files have neither {}, nor its {}, nor a budget in its namespace; check their \
                  names and namespaces",
@@ -70,25 +77,29 @@ impl Rehearsal {
     async fn live_peers(
         &self,
         session: &Session,
-        all: &[Manifest],
+        all: &ManifestSet,
     ) -> Result<Vec<RolloutName>, Error> {
         let Some(name) = group::name(&self.rollout) else { return Ok(Vec::new()) };
         let mut rollouts = Vec::new();
         for (front, mut object) in group::members(session, name).await? {
             (object["apiVersion"], object["kind"]) =
                 (front.api_version().into(), front.kind().into());
-            rollouts.push(Manifest::new(String::new(), object, &session.namespace));
+            rollouts.push(Manifest::new("the cluster", object).applied(&session.namespace));
         }
-        rollouts.extend_from_slice(all);
-        let peers =
-            self.other_rollouts(&rollouts).into_iter().filter(|(_, it)| self.shares_group(it));
+        let peers = self
+            .other_rollouts(rollouts.iter().chain(all.rollouts()))
+            .into_iter()
+            .filter(|(_, it)| self.shares_group(it));
         Ok(peers.map(|((name, front), _)| rollout_name(front, name)).collect())
     }
 
     /// The other rollouts of its namespace. As with kubectl, the last of two wins.
-    fn other_rollouts<'a>(&self, all: &'a [Manifest]) -> BTreeMap<(&'a str, Front), &'a Manifest> {
+    fn other_rollouts<'a>(
+        &self,
+        all: impl Iterator<Item = &'a Manifest>,
+    ) -> BTreeMap<(&'a str, Front), &'a Manifest> {
         let subject = &self.subject;
-        let near = all.iter().filter(|it| it.namespace() == subject.namespace);
+        let near = all.filter(|it| it.namespace() == subject.namespace);
         let rollouts = near.filter_map(|it| Some(((it.name(), it.front()?), it)));
         rollouts.filter(|(key, _)| *key != (subject.name.as_str(), subject.front)).collect()
     }
@@ -110,16 +121,16 @@ impl Rehearsal {
     }
 
     /// Makes sure that no member's object counts as a neighbour, or as ignored.
-    fn joined(mut self, all: &[Manifest]) -> Result<Self, Error> {
+    fn joined(mut self, all: &ManifestSet) -> Result<Self, Error> {
         if self.peers.is_empty() {
             return Ok(self);
         }
-        let as_neighbour = |it: &Manifest| it.with(workload_of(&it.object));
+        let as_neighbour = |it: &Manifest| it.with(as_workload(&it.object));
         let members = self.members();
         let applied: Vec<Manifest> =
             members.iter().flat_map(|it| it.files.applied()).map(as_neighbour).collect();
         let mut ignored = BTreeMap::new();
-        for manifest in all {
+        for manifest in all.manifests() {
             let seen = as_neighbour(manifest);
             if !applied.contains(&seen)
                 && !members.iter().any(|it| it.files.neighbours.contains(&seen))

@@ -1,13 +1,15 @@
 //! What is rehearsed, checked as far as that needs no cluster.
 
 use cluster::Front;
+use manifests::object::workload_kind;
+use manifests::{Manifest, ManifestSet};
 use serde_json::Value;
 use verbs::facts::workload;
 use verbs::find::find;
 use verbs::name::{NamedKind, RolloutName};
 use verbs::{Session, VerbError, read};
 
-use crate::manifests::{Files, Manifest, Subject, workload_kind, workload_of};
+use crate::files::{Files, Subject, as_workload};
 use crate::pods::StartUp;
 use crate::snapshot::Snapshot;
 use crate::{Error, MAX_PODS, Options};
@@ -34,24 +36,27 @@ impl Rehearsal {
     /// [`Self::of_files`] without its group.
     pub(crate) fn alone_of_files(
         rollout: &Manifest,
-        all: &[Manifest],
+        all: &ManifestSet,
         options: Options,
     ) -> Result<Self, Error> {
-        let front = rollout.front().ok_or_else(|| rollout.error("it is no rollout"))?;
-        let subject = Subject::of(front, &rollout.object).map_err(|why| rollout.error(why))?;
+        let front = rollout.front().ok_or_else(|| Error::at(rollout, "it is no rollout"))?;
+        let subject = Subject::of(front, &rollout.object).map_err(|why| Error::at(rollout, why))?;
         let files = Files::sort(&subject, all, None);
         let Some(owner) = files.template_owner(&subject) else {
-            return Err(rollout.error(format!(
-                "its workload {} is not in the files; add it, or use the cluster's with `sluice \
+            return Err(Error::at(
+                rollout,
+                format!(
+                    "its workload {} is not in the files; add it, or use the cluster's with `sluice \
                  rehearse NAME -f FILE`",
-                subject.workload_title()
-            )));
+                    subject.workload_title()
+                ),
+            ));
         };
-        let replicas = options.replicas.unwrap_or_else(|| size(&workload_of(&owner.object)));
+        let replicas = options.replicas.unwrap_or_else(|| size(&as_workload(&owner.object)));
         let neighbours = files.neighbours.iter().map(|it| u64::from(size(&it.object))).sum();
         check_size(&subject, replicas, neighbours, &options).map_err(|error| match error {
-            Error::TooManyPods { .. } if size(&workload_of(&owner.object)) > MAX_PODS => {
-                owner.error(error.to_string())
+            Error::TooManyPods { .. } if size(&as_workload(&owner.object)) > MAX_PODS => {
+                Error::at(owner, error.to_string())
             }
             other => other,
         })?;
@@ -72,7 +77,7 @@ impl Rehearsal {
     pub(crate) async fn alone_of_cluster(
         session: &Session,
         name: &RolloutName,
-        all: &[Manifest],
+        all: &ManifestSet,
         options: Options,
     ) -> Result<Self, Error> {
         let (front, rollout, is_live) = match find(session, name).await {
@@ -82,7 +87,7 @@ impl Rehearsal {
             }
             Ok(found) => (found.front, found.raw, true),
             Err(missing @ (VerbError::NotFound(_) | VerbError::NotServed(_))) => {
-                let new = all.iter().find(|it| is_new_rollout(it, name, &session.namespace));
+                let new = all.rollouts().find(|it| is_new_rollout(it, name, &session.namespace));
                 (Front::Rollout, new.ok_or(missing)?.object.clone(), false)
             }
             Err(error) => return Err(error.into()),
@@ -100,7 +105,7 @@ impl Rehearsal {
         let files = Files::sort(&subject, all, Some([&rollout, &workload]));
         let applied: Vec<&Value> = files.applied().map(|it| &it.object).collect();
         let now = workload::replicas(subject.kind, &workload);
-        let asked = files.template_owner(&subject).map(|it| workload_of(&it.object));
+        let asked = files.template_owner(&subject).map(|it| as_workload(&it.object));
         let asked = asked.filter(|it| it["spec"]["replicas"].is_number());
         let replicas = asked.as_ref().map_or(now, size);
         check_size(&subject, replicas.max(now), 0, &options)?;
@@ -122,7 +127,7 @@ impl Rehearsal {
 
     /// The workload as the files or else the cluster have it.
     pub(crate) fn workload(&self) -> Value {
-        let written = self.files.template_owner(&self.subject).map(|it| workload_of(&it.object));
+        let written = self.files.template_owner(&self.subject).map(|it| as_workload(&it.object));
         written.or_else(|| Some(self.live.as_ref()?.workload.clone())).unwrap_or_default()
     }
 

@@ -1,11 +1,11 @@
 //! Brings up what only the files have: an earlier version of the workload, and the rollout.
 
 use cluster::Front;
+use manifests::Manifest;
 use simcluster::behaviour::View;
 use simcluster::object::Collection;
 
 use crate::change::{has_image, with_tag};
-use crate::manifests::Manifest;
 use crate::stage::{GATHER, REST, Stage};
 use crate::{Error, Rehearsal};
 
@@ -55,7 +55,7 @@ impl Stage<'_> {
             // A paused Deployment makes no first Pods.
             spec.as_object_mut().map(|it| it.remove("paused"));
         } else {
-            return Err(owner.error("its Pod template has no container with an image"));
+            return Err(Error::at(owner, "its Pod template has no container with an image"));
         }
         if subject.front == Front::StatefulsetRollout {
             earlier["spec"]["percent"] = 100.into();
@@ -81,12 +81,15 @@ impl Stage<'_> {
             let before = count(self);
             self.pass_until(self.now() + REST + self.min_ready(), |it| count(it) > before).await?;
             if count(self) <= before {
-                return Err(owner.error(format!(
-                    "only {} of {} Pods come up in the embedded cluster{}",
-                    before.unwrap_or(0),
-                    self.rehearsal.replicas,
-                    self.obstacle().map(|it| format!(": {it}")).unwrap_or_default()
-                )));
+                return Err(Error::at(
+                    owner,
+                    format!(
+                        "only {} of {} Pods come up in the embedded cluster{}",
+                        before.unwrap_or(0),
+                        self.rehearsal.replicas,
+                        self.obstacle().map(|it| format!(": {it}")).unwrap_or_default()
+                    ),
+                ));
             }
         }
         Ok(())

@@ -27,7 +27,7 @@
 pub mod harness;
 mod error;
 mod options;
-mod manifests;
+mod files;
 mod embedded;
 mod snapshot;
 mod input;
@@ -49,6 +49,5 @@ pub mod report;
 
 pub use error::Error;
 pub use input::Rehearsal;
-pub use manifests::Manifest;
 pub use options::{Incident, IncidentKind, MAX_PODS, Options};
 pub use report::Report;

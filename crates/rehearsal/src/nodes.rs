@@ -8,7 +8,7 @@ use simcluster::behaviour::affinity::asks_for;
 
 use crate::Rehearsal;
 use crate::embedded::node;
-use crate::manifests::text;
+use crate::files::text;
 
 const ZONES: [&str; 3] = ["zone-a", "zone-b", "zone-c"];
 const ZONE: &str = "topology.kubernetes.io/zone";

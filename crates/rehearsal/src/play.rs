@@ -16,9 +16,9 @@ use verbs::name::RolloutName;
 use view::wait::WaitState;
 
 use crate::change::{Change, differ};
+use crate::files::path_of;
 use crate::group::rollout_name;
 use crate::harness::send;
-use crate::manifests::path_of;
 use crate::peers::Peer;
 use crate::pods::signed;
 use crate::report::{EventKind, Outcome, Report, Time, WaitKind};

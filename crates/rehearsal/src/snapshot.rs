@@ -6,12 +6,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use cluster::kind::RevisionSource;
 use cluster::{Front, Kind};
 use jiff::Timestamp;
+use manifests::object::{ROUTING, has_routing, selects, workload_kind};
 use serde_json::Value;
 use verbs::commands::Commands;
 use verbs::session::escaped;
 use verbs::{Session, VerbError, resource};
 
-use crate::manifests::{self, ROUTING, Subject, collection, text, workload_kind};
+use crate::files::{Subject, collection, text};
 use crate::{Error, MAX_PODS, embedded};
 
 /// A rollout as it was at one moment.
@@ -45,7 +46,7 @@ impl Snapshot {
         copy.workload(subject.kind, workload.clone()).await?;
         copy.budgets(&workload, applied).await?;
         copy.owners().await?;
-        if rollout.into_iter().chain(applied.iter().copied()).any(manifests::has_routing) {
+        if rollout.into_iter().chain(applied.iter().copied()).any(has_routing) {
             copy.routing().await?;
         }
         let nodes = match session.list("/api/v1/nodes", "nodes").await {
@@ -138,9 +139,8 @@ impl Copy<'_> {
 
     /// The budgets that select its Pods before or after the change, and all Pods that they count.
     async fn budgets(&mut self, workload: &Value, applied: &[&Value]) -> Result<(), Error> {
-        let covers = |budget: &Value| {
-            applied.iter().chain([&workload]).any(|it| manifests::selects(budget, it))
-        };
+        let covers =
+            |budget: &Value| applied.iter().chain([&workload]).any(|it| selects(budget, it));
         let mut live = self.list("policy/v1", "PodDisruptionBudget", None).await?;
         live.retain(covers);
         for budget in live.iter().chain(applied.iter().copied().filter(|it| covers(it))) {

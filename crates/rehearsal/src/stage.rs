@@ -7,6 +7,7 @@ use cluster::{Front, Leadership};
 use controller::ControllerSettings;
 use jiff::{SignedDuration, Timestamp};
 use kube::Client;
+use manifests::object::{ROUTING, has_routing, workload_kind};
 use resources::checks::CHECK_ANNOTATION;
 use serde_json::{Value, json};
 use simcluster::behaviour::View;
@@ -16,8 +17,8 @@ use simcluster::object::{self, Collection, Object, PODS};
 use simcluster::server::Server;
 use tokio::sync::watch;
 
+use crate::files::collection;
 use crate::harness::{EPOCH, Harness, Operator, send, wait_for};
-use crate::manifests::{ROUTING, collection, has_routing, workload_kind};
 use crate::pods::{self, Fates};
 use crate::record::Recorder;
 use crate::report::Time;

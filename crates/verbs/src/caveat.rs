@@ -4,15 +4,12 @@ use std::collections::BTreeSet;
 
 use cluster::scheduling::{self, CachedNode};
 use engine::front::rollout::ACCEPT_LOST_NODES;
-use engine::quantity::IntOrPercent;
 use engine::reason::Reason;
 use resources::progress::RolloutProgress;
-use resources::rollout::Rollout;
-use resources::update_rules::{GROUP, UPDATE_BY, UPDATE_LAST, UpdateRules};
+use resources::update_rules::{GROUP, UPDATE_BY, UpdateRules};
 use serde::Deserialize;
 use serde_json::Value;
-use view::kind;
-use view::plan::plan;
+use view::leaks::{LEAKS, leaking_rule};
 use view::state::RolloutState;
 use view::warning::Warning;
 
@@ -20,10 +17,6 @@ use crate::Session;
 use crate::facts::StatefulsetRolloutFacts;
 use crate::facts::rollout::RolloutFacts;
 use crate::facts::workload::WorkloadFacts;
-
-/// Follows the name of the annotation that [`leaking_rule`] returns.
-pub const LEAKS: &str = "excludes leak prevention: during a release, a Pod that is drained or lost \
-                         returns at the new revision, whatever has been approved";
 
 /// How many Nodes are read one by one in search of a second domain, before all are listed.
 const SINGLE_NODES: usize = 5;
@@ -53,21 +46,6 @@ async fn of_rules(
     let leaks =
         leaking_rule(rollout).map(|it| Warning::new("LeaksNotPrevented", format!("{it} {LEAKS}")));
     leaks.into_iter().chain(one_domain(session, rollout, workload).await).collect()
-}
-
-/// The annotation that needs `OnDelete`, if this stored rollout has anything to lose by a leak.
-pub fn leaking_rule(rollout: &Value) -> Option<&'static str> {
-    let rules = UpdateRules::read(rollout).ok()?;
-    let rule = rules.update_by.and(Some(UPDATE_BY)).or(rules.update_last.and(Some(UPDATE_LAST)))?;
-    if rollout["spec"]["workloadRef"].is_null() {
-        // With Prevent, the annotation is refused.
-        let policy = rollout["spec"]["versionLeak"].as_str();
-        return (!matches!(policy, Some("Ignore" | "Prevent"))).then_some(rule);
-    }
-    let rollout = Rollout::deserialize(rollout).ok()?;
-    let is_stepwise =
-        plan(&rollout).ok()?.steps.iter().any(|it| it.replicas != IntOrPercent::Percent(100));
-    (is_stepwise && !kind::of(&rollout.spec.workload_ref)?.is_on_nodes()).then_some(rule)
 }
 
 async fn one_domain(

@@ -22,6 +22,7 @@ pub mod blocked;
 pub mod check;
 pub mod grid;
 pub mod kind;
+pub mod leaks;
 mod named;
 pub mod plan;
 pub mod pod;

@@ -20,7 +20,7 @@ pub(crate) mod help;
 mod history;
 mod install;
 mod launch;
-pub(crate) mod lint;
+mod lint;
 mod list;
 mod operator;
 mod pause;

@@ -11,6 +11,7 @@ pub(crate) mod fold;
 pub(crate) mod step_check;
 pub(crate) mod grid;
 pub(crate) mod line;
+pub(crate) mod lint;
 pub(crate) mod list;
 pub(crate) mod mark;
 pub(crate) mod objects;

@@ -122,7 +122,7 @@ macro_rules! causes {
 pub(crate) use causes;
 
 /// `1 Pod`, `2 Pods`.
-pub(crate) fn pods(number: impl TryInto<u32>) -> String {
+pub fn pods(number: impl TryInto<u32>) -> String {
     match number.try_into().unwrap_or(u32::MAX) {
         1 => "1 Pod".to_owned(),
         number => format!("{number} Pods"),

@@ -1,32 +1,25 @@
 //! Checks a `bedrock.yaml`, which is no Kubernetes object.
 
-use super::{LintReport, LocatedFinding};
+use resources::Severity;
 
-/// Goes by the keys, since standard input has no name, and by the name if they are misspelt.
-pub(crate) fn is_bedrock(file: &str, text: &str) -> bool {
-    let documents = resources::parse(text).unwrap_or_default();
-    let has = |key| documents.iter().any(|document| document.get(key).is_some());
-    !has("apiVersion") && (has("services") || file.ends_with("bedrock.yaml"))
-}
+use super::report::LocatedFinding;
+use crate::file::ManifestFile;
 
-pub(super) fn lint(file: &str, text: &str, report: &mut LintReport) {
+pub(super) fn check(file: &ManifestFile) -> impl Iterator<Item = LocatedFinding> {
+    let text = &file.text;
     let (severity, findings) = match bedrock::parse(text) {
-        Ok(parsed) => ("warning", bedrock::warnings(&parsed, text)),
-        Err(errors) => ("error", errors),
+        Ok(parsed) => (Severity::Warning, bedrock::warnings(&parsed, text)),
+        Err(errors) => (Severity::Error, errors),
     };
-    // A file with mistakes has services too.
-    let documents = resources::parse(text).unwrap_or_default();
-    let services = documents.iter().filter_map(|it| Some(it["services"].as_object()?.len()));
-    *report.services.get_or_insert(0) += services.sum::<usize>();
-    report.remarks.extend(findings.into_iter().map(|finding| LocatedFinding {
-        file: file.to_owned(),
+    findings.into_iter().map(move |finding| LocatedFinding {
+        file: file.name.clone(),
         line: finding.line,
         column: finding.column,
         severity,
         object: String::new(),
         path: finding.path,
         message: format!("{}. {}", finding.message, finding.remedy),
-    }));
+    })
 }
 
 #[cfg(test)]
@@ -36,14 +29,19 @@ mod tests {
     #[test]
     fn a_bedrock_yaml_is_recognized_and_checked() {
         let text = bedrock::SAMPLE.replace("phases:", "phase:");
-        assert!(is_bedrock("<stdin>", &text) && is_bedrock("app/bedrock.yaml", "service: {}"));
-        assert!(!is_bedrock("bedrock.yaml", "apiVersion: v1\nkind: Service"));
-        let mut report = LintReport::default();
-        lint("good.yaml", bedrock::SAMPLE, &mut report);
-        lint("bad.yaml", &text, &mut report);
-        let [warning, finding] = report.remarks.as_slice() else { panic!("{report:?}") };
-        assert!(warning.severity == "warning" && warning.message.contains("no readiness probe"));
-        assert_eq!((finding.line, finding.column, finding.severity), (21, 10, "error"));
+        let file = |name: &str, text: &str| ManifestFile::parse(name.into(), text.into());
+        assert!(
+            file("<stdin>", &text).is_bedrock()
+                && file("app/bedrock.yaml", "service: {}").is_bedrock()
+        );
+        assert!(!file("bedrock.yaml", "apiVersion: v1\nkind: Service").is_bedrock());
+        let files = [file("good.yaml", bedrock::SAMPLE), file("bad.yaml", &text)];
+        let remarks = Vec::from_iter(files.iter().flat_map(check));
+        let [warning, finding] = remarks.as_slice() else { panic!("{remarks:?}") };
+        assert!(
+            warning.severity == Severity::Warning && warning.message.contains("no readiness probe")
+        );
+        assert_eq!((finding.line, finding.column, finding.severity), (21, 10, Severity::Error));
         assert_eq!(finding.message, "unknown key \"phase\". Write \"phases\".");
     }
 }

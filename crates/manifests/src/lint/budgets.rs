@@ -4,43 +4,9 @@ use cluster::Kind;
 use cluster::cached::CachedBudget;
 use engine::quantity::IntOrPercent;
 use engine::world::{Budget, BudgetLimit};
-use serde::Deserialize;
-use serde_json::{Value, json};
-
-use super::cross::namespace;
-use super::kind::workload_kind;
-
-/// The spec of a workload, or of the StatefulSet in a StatefulsetRollout.
-fn spec(object: &Value) -> Option<&Value> {
-    object
-        .pointer("/spec/statefulset/spec")
-        .or_else(|| workload_kind(object).map(|_| &object["spec"]))
-}
-
-/// The budgets among the objects that select the Pods of a workload or StatefulsetRollout.
-///
-/// Their `expected` counts the Pods of all workloads that they select, and is 0 if that is unknown.
-pub(in crate::command) fn in_files(workload: &Value, objects: &[Value]) -> Vec<CachedBudget> {
-    let near = || objects.iter().filter(|it| namespace(it) == namespace(workload));
-    let read = |object: &Value| {
-        let without_status = json!({"metadata": object["metadata"], "spec": object["spec"]});
-        let mut budget = CachedBudget::deserialize(&without_status).ok()?;
-        let selected = |spec: &&Value| budget.selects(&spec["template"]["metadata"]["labels"]);
-        let own = spec(workload).filter(selected)?;
-        let others = near().filter(|it| *it != workload).filter_map(spec).filter(selected);
-        let pods = others.chain([own]).try_fold(0_u32, |sum, spec| {
-            sum.checked_add(spec["replicas"].as_u64()?.try_into().ok()?)
-        });
-        budget.budget.expected = pods.unwrap_or(0);
-        Some(budget)
-    };
-    let budgets = near().filter(|it| it["kind"] == "PodDisruptionBudget");
-    // An invalid budget has findings of its own.
-    budgets.filter(|it| super::fields::budget(it).is_empty()).filter_map(read).collect()
-}
 
 /// Why these budgets never let Sluice replace a Pod of this kind, with the remedy.
-pub(in crate::command) fn block(kind: Kind, budgets: &[CachedBudget]) -> Option<String> {
+pub fn block(kind: Kind, budgets: &[CachedBudget]) -> Option<String> {
     let Budget { name, limit, expected, .. } = match budgets {
         // Scaling a ReplicaSet is no eviction.
         _ if kind == Kind::Deployment => return None,
@@ -70,7 +36,10 @@ pub(in crate::command) fn block(kind: Kind, budgets: &[CachedBudget]) -> Option<
 
 #[cfg(test)]
 mod tests {
+    use serde_json::{Value, json};
+
     use super::*;
+    use crate::set::ManifestSet;
 
     fn blocks(kind: Kind, replicas: &[Option<u32>], limits: &[&str]) -> bool {
         let workloads = replicas.iter().enumerate().map(|(index, replicas)| {
@@ -82,7 +51,8 @@ mod tests {
             resources::parse(&format!("{head}\nspec: {{selector: {{}}, {limit}}}")).unwrap()
         });
         let objects: Vec<Value> = workloads.chain(budgets).collect();
-        block(kind, &in_files(&objects[0], &objects)).is_some()
+        block(kind, &ManifestSet::rendered("a.yaml", objects.clone()).budgets_of(&objects[0]))
+            .is_some()
     }
 
     #[test]

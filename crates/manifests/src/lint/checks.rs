@@ -11,18 +11,17 @@ use resources::rollout::settings_of;
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::cross::namespace;
-use super::kind::{ManifestKind, front, kind};
-use super::title;
+use crate::object::{front, namespace, title};
+use crate::set::ManifestSet;
 
 /// Warns if a rollout's RolloutCheck is missing while another has no rollout: probably a wrong name.
-pub(super) fn misnamed(rollout: &Value, objects: &[Value]) -> Option<Finding> {
+pub(super) fn misnamed(rollout: &Value, set: &ManifestSet) -> Option<Finding> {
     let name = annotation(rollout).filter(|_| is_rollout(rollout))?;
-    let checks = || objects.iter().filter(|it| matches!(kind(it), ManifestKind::Check));
+    let checks = || set.checks().map(|it| &it.object);
     if checks().any(|check| names(rollout, check)) {
         return None;
     }
-    let other = title(checks().find(|check| !is_named(check, objects))?);
+    let other = title(checks().find(|check| !is_named(check, set))?);
     Some(Finding::warning(
         format!("metadata.annotations.{CHECK_ANNOTATION}"),
         format!(
@@ -33,12 +32,12 @@ pub(super) fn misnamed(rollout: &Value, objects: &[Value]) -> Option<Finding> {
 }
 
 /// Warns if no rollout names a RolloutCheck while one of its namespace has no annotation.
-pub(super) fn unused(check: &Value, objects: &[Value]) -> Option<Finding> {
-    let name = check["metadata"]["name"].as_str().filter(|_| !is_named(check, objects))?;
+pub(super) fn unused(check: &Value, set: &ManifestSet) -> Option<Finding> {
+    let name = check["metadata"]["name"].as_str().filter(|_| !is_named(check, set))?;
     let is_unchecked = |it: &&Value| {
         is_rollout(it) && annotation(it).is_none() && namespace(it) == namespace(check)
     };
-    let rollout = title(objects.iter().find(is_unchecked)?);
+    let rollout = title(set.objects().find(is_unchecked)?);
     Some(Finding::warning(
         "metadata.name",
         format!(
@@ -49,7 +48,7 @@ pub(super) fn unused(check: &Value, objects: &[Value]) -> Option<Finding> {
 }
 
 /// Holds the `steps` of a RolloutCheck against each rollout that names it.
-pub(super) fn steps(check: &Value, objects: &[Value]) -> Vec<Finding> {
+pub(super) fn steps(check: &Value, set: &ManifestSet) -> Vec<Finding> {
     let spec = RolloutCheckSpec::deserialize(&check["spec"]).ok();
     let Some(spec) = spec.filter(|it| it.to_engine().is_ok()) else { return Vec::new() };
     let of_rollout = |rollout: &Value| {
@@ -64,11 +63,11 @@ pub(super) fn steps(check: &Value, objects: &[Value]) -> Vec<Finding> {
         let percents = BTreeSet::from_iter(percents.filter(|it| (1..=100).contains(it)));
         spec.step_findings(&owner, "percent", &Vec::from_iter(percents))
     };
-    objects.iter().filter(|it| is_rollout(it) && names(it, check)).flat_map(of_rollout).collect()
+    set.objects().filter(|it| is_rollout(it) && names(it, check)).flat_map(of_rollout).collect()
 }
 
 fn is_rollout(object: &Value) -> bool {
-    matches!(front(object), Some(Front::Rollout | Front::StatefulsetRollout))
+    front(object).is_some()
 }
 
 fn annotation(rollout: &Value) -> Option<&str> {
@@ -80,6 +79,6 @@ fn names(rollout: &Value, check: &Value) -> bool {
         && namespace(rollout) == namespace(check)
 }
 
-fn is_named(check: &Value, objects: &[Value]) -> bool {
-    objects.iter().any(|it| is_rollout(it) && names(it, check))
+fn is_named(check: &Value, set: &ManifestSet) -> bool {
+    set.objects().any(|it| is_rollout(it) && names(it, check))
 }

@@ -6,28 +6,27 @@ use cluster::traffic::{Objects, Part, Router};
 use engine::traffic::Split;
 use resources::Finding;
 use resources::rollout::names::CANARY_DEPLOYMENT;
-use resources::rollout::{Rollout, to_stored, traffic};
+use resources::rollout::{Rollout, traffic};
 use serde::Deserialize;
 use serde_json::Value;
 use view::workload::replicas;
 
-use super::budgets;
-use super::cross::{namespace, workload_of};
-use super::kind::workload_kind;
+use crate::object::{namespace, title, workload_kind};
+use crate::set::ManifestSet;
 
 /// What the operator refuses is an error. What other files or the cluster may set right is a warning.
-pub(super) fn check(manifest: &Value, all: &[Value]) -> Vec<Finding> {
-    let Ok(mut stored) = to_stored(manifest) else { return Vec::new() };
-    stored["status"] = Value::Null;
-    let Ok(rollout) = Rollout::deserialize(&stored) else { return Vec::new() };
+pub(super) fn check(stored: &Value, all: &ManifestSet) -> Vec<Finding> {
+    let Ok(rollout) = Rollout::deserialize(stored) else { return Vec::new() };
     let Ok(Some(spec)) = traffic::read(&rollout) else { return Vec::new() };
+    let routes = all.routes_of(stored);
     let find = |(part, name): (Part, String)| {
-        let mut near = of_kind(all, part.kind()).filter(|it| namespace(it) == namespace(manifest));
-        Some((part, near.find(|it| it["metadata"]["name"] == name.as_str())?.clone()))
+        let found =
+            routes.iter().rfind(|it| it.object["kind"] == part.kind() && it.name() == name)?;
+        Some((part, found.object.clone()))
     };
     let objects: Objects = Part::all(&spec.targets).filter_map(find).collect();
     let router = Router { rollout: &rollout, targets: &spec.targets, objects: &objects };
-    let Review { misfit, refusals, warnings, .. } = review(&router, &spec.steps, &stored, all);
+    let Review { misfit, refusals, warnings, .. } = review(&router, &spec.steps, stored, all);
     let blocks = problem(&router, &spec.steps, all).into_iter().chain(misfit);
     let path = format!("{}.trafficRoutings[0]", rollout.spec.strategy.path());
     let found = blocks.chain(warnings.into_iter().map(|it| it.message));
@@ -36,31 +35,37 @@ pub(super) fn check(manifest: &Value, all: &[Value]) -> Vec<Finding> {
 }
 
 /// The first thing that is wrong with the Service and the routes themselves.
-fn problem(router: &Router<'_>, steps: &[Option<Split>], all: &[Value]) -> Option<String> {
+fn problem(router: &Router<'_>, steps: &[Option<Split>], all: &ManifestSet) -> Option<String> {
     let mut users = Part::all(router.targets).filter(|(part, _)| !part.is_generated());
     let Some((part, name)) = users.find(|(part, _)| !router.objects.contains_key(part)) else {
         return Some(router.problem(steps)?.message);
     };
     // Without any object of its kind, it is probably kept elsewhere.
-    let (kind, other) = (part.kind(), super::title(of_kind(all, part.kind()).next()?));
+    let (kind, other) = (part.kind(), title(of_kind(all, part.kind()).next()?));
     Some(format!("{kind} {name:?} is not in the files, but {other:?} is; check name and namespace"))
 }
 
-fn review(router: &Router<'_>, steps: &[Option<Split>], rollout: &Value, all: &[Value]) -> Review {
+fn review(
+    router: &Router<'_>,
+    steps: &[Option<Split>],
+    rollout: &Value,
+    all: &ManifestSet,
+) -> Review {
     let is_near = |it: &&Value| namespace(it) == namespace(rollout);
     let is_scripts = |it: &&Value| {
         it["metadata"]["name"] == SCRIPTS
             && it["metadata"]["namespace"].as_str().is_none_or(|it| it == SCRIPTS_NAMESPACE)
     };
-    let own = workload_of(rollout, all);
+    let own = all.workload_of(rollout).map(|it| &it.object);
     let is_other = |it: &&Value| {
         Some(*it) != own
             && it["spec"]["replicas"] != 0
             && it["metadata"]["labels"][CANARY_DEPLOYMENT].is_null()
     };
     let own_pod = own.and_then(pod);
-    let other_pods: Vec<_> = all.iter().filter(is_near).filter(is_other).filter_map(pod).collect();
-    let budgets = own.map(|it| budgets::in_files(it, all)).unwrap_or_default();
+    let other_pods: Vec<_> =
+        all.objects().filter(is_near).filter(is_other).filter_map(pod).collect();
+    let budgets = own.map(|it| all.budgets_of(it)).unwrap_or_default();
     let classes: Vec<Value> = of_kind(all, "IngressClass").cloned().collect();
     let around = Surroundings {
         classes: (!classes.is_empty()).then_some(classes),
@@ -86,6 +91,6 @@ fn pod(workload: &Value) -> Option<(String, Labels)> {
     Some((format!("{kind} {name}"), labels))
 }
 
-fn of_kind<'a>(all: &'a [Value], kind: &'a str) -> impl Iterator<Item = &'a Value> {
-    all.iter().filter(move |it| it["kind"] == kind)
+fn of_kind<'a>(all: &'a ManifestSet, kind: &'a str) -> impl Iterator<Item = &'a Value> {
+    all.objects().filter(move |it| it["kind"] == kind)
 }

@@ -1,26 +1,23 @@
 //! Checks a Rollout's steps against the replicas of its workload.
 
 use cluster::Kind;
+use engine::explain::pods;
 use engine::front::Style;
 use engine::quantity::IntOrPercent;
 use resources::Finding;
 use resources::progress::Share;
-use resources::rollout::{Rollout, StepPause, StepPlan, WorkloadRef, settings_of, to_stored};
+use resources::rollout::{Rollout, StepPause, StepPlan, settings_of};
+use serde::Deserialize;
 use serde_json::Value;
 use view::kind;
 use view::plan::{plan, targets};
 use view::workload::replicas;
 
-use super::kind::workload_kind;
-use super::{budgets, fields};
-use crate::show::counted;
+use crate::fields;
 
 /// Everything there is to say of a Rollout, in either version, by the workload that is in the files.
-pub(super) fn check(rollout: &Value, objects: &[Value]) -> Vec<Finding> {
-    let Ok(mut stored) = to_stored(rollout) else { return Vec::new() };
-    stored["status"] = Value::Null;
-    let Some(workload) = workload_of(&stored, objects) else { return Vec::new() };
-    let Ok(seen) = serde_json::from_value::<Rollout>(stored) else { return Vec::new() };
+pub(super) fn check(rollout: &Value, stored: &Value, workload: &Value) -> Vec<Finding> {
+    let Ok(seen) = Rollout::deserialize(stored) else { return Vec::new() };
     let (Some(kind), Ok(plan)) = (kind::of(&seen.spec.workload_ref), plan(&seen)) else {
         return Vec::new();
     };
@@ -30,7 +27,7 @@ pub(super) fn check(rollout: &Value, objects: &[Value]) -> Vec<Finding> {
         // The number of Pods is unknown.
         return Vec::new();
     }
-    let mut findings = steps(&seen, &plan, kind.into(), replicas(kind, workload));
+    let mut findings = at_size(&seen, &plan, kind.into(), replicas(kind, workload));
     // A v1alpha1 step may say its size as a weight.
     for finding in &mut findings {
         let path = finding.path.trim_end_matches(".replicas");
@@ -44,61 +41,8 @@ pub(super) fn check(rollout: &Value, objects: &[Value]) -> Vec<Finding> {
     findings
 }
 
-/// Warns if a Rollout's workload is missing while one of its kind has no rollout: probably a wrong name.
-pub(super) fn misnamed(rollout: &Value, objects: &[Value], managed: &[&Value]) -> Option<Finding> {
-    let stored = to_stored(rollout).ok().filter(|it| workload_of(it, objects).is_none())?;
-    let reference = &stored["spec"]["workloadRef"];
-    let kind = workload_kind(reference)?;
-    let other =
-        objects.iter().find(|it| workload_kind(it) == Some(kind) && !managed.contains(it))?;
-    let path =
-        if rollout["spec"]["objectRef"].is_null() { "spec.workloadRef" } else { "spec.objectRef" };
-    let (kind, name, other) = (kind.word(), &reference["name"], super::title(other));
-    Some(Finding::warning(
-        path,
-        format!("{kind} {name} is not in the files, but {other:?} is; check name and namespace"),
-    ))
-}
-
-/// The workload of a stored Rollout among the objects.
-pub(in crate::command) fn workload_of<'a>(
-    rollout: &Value,
-    objects: &'a [Value],
-) -> Option<&'a Value> {
-    let reference = rollout["spec"]["workloadRef"].clone();
-    let reference: WorkloadRef = serde_json::from_value(reference).ok()?;
-    let kind = kind::of(&reference)?;
-    objects.iter().find(|object| {
-        workload_kind(object) == Some(kind)
-            && object["metadata"]["name"] == reference.name.as_str()
-            && namespace(object) == namespace(rollout)
-    })
-}
-
-/// Checks a workload that a rollout manages, and its budgets.
-pub(super) fn workload(kind: Kind, object: &Value, objects: &[Value]) -> Vec<Finding> {
-    let mut findings = fields::workload(kind, object);
-    findings.extend(blocked(kind, object, "spec.selector", objects));
-    findings.extend(resources::update_rules::misplaced(object, ""));
-    findings
-}
-
-/// Warns if the budgets among the objects block this workload or StatefulsetRollout.
-pub(super) fn blocked(
-    kind: Kind,
-    object: &Value,
-    path: &str,
-    objects: &[Value],
-) -> Option<Finding> {
-    budgets::block(kind, &budgets::in_files(object, objects)).map(|why| Finding::warning(path, why))
-}
-
-pub(super) fn namespace(object: &Value) -> &str {
-    object["metadata"]["namespace"].as_str().unwrap_or("default")
-}
-
 /// Warns of steps that make no sense for this number of replicas.
-pub(in crate::command) fn steps(
+pub fn at_size(
     rollout: &Rollout,
     plan: &StepPlan,
     kind: Option<Kind>,
@@ -112,7 +56,6 @@ pub(in crate::command) fn steps(
     let targets = targets(plan, kind, replicas);
     let shares = Share::of_steps(rollout);
     let mut findings = Vec::new();
-    let pods = |count: u32| counted(count as usize, "Pod");
     for (index, step) in plan.steps.iter().enumerate() {
         let path = format!("{strategy}.steps[{index}].replicas");
         let before = index.checked_sub(1).map(|before| targets[before]);

@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use engine::quantity::Percent;
+use manifests::ManifestSet;
 use rehearsal::report::{EventKind, Time};
-use rehearsal::{Error, Incident, IncidentKind, Manifest, Options, Rehearsal, Report};
+use rehearsal::{Error, Incident, IncidentKind, Options, Rehearsal, Report};
 use serde_json::{Value, json};
 
 pub(crate) fn object(api_version: &str, kind: &str, name: &str, spec: &Value) -> Value {
@@ -64,11 +65,9 @@ pub(crate) fn member(objects: &[Value], name: &str) -> Vec<Value> {
 }
 
 /// The first is on line 1, the second on line 2, and so on.
-pub(crate) fn manifests(objects: &[Value]) -> Vec<Manifest> {
-    let manifest = |(line, it): (u32, &Value)| {
-        Manifest::new(format!("web.yaml:{line}"), it.clone(), "default")
-    };
-    (1..).zip(objects).map(manifest).collect()
+pub(crate) fn manifests(objects: &[Value]) -> ManifestSet {
+    let text = Vec::from_iter(objects.iter().map(Value::to_string)).join("\n");
+    ManifestSet::parse(vec![("web.yaml".to_owned(), text)]).applied("default")
 }
 
 /// Pods that start in exactly 20 s.
@@ -83,7 +82,7 @@ pub(crate) fn with_incident(seconds: u64, kind: IncidentKind) -> Options {
 
 pub(crate) fn try_play(objects: &[Value], options: Options) -> Result<Report, Error> {
     let all = manifests(objects);
-    Rehearsal::of_files(&all[0], &all, options)?.play()
+    Rehearsal::of_files(all.manifests().next().expect("a rollout"), &all, options)?.play()
 }
 
 #[track_caller]

@@ -3,7 +3,8 @@
 use std::path::Path;
 
 use engine::analysis::Spec;
-use resources::checks::{API_VERSION, KIND, RolloutCheck};
+use manifests::ManifestSet;
+use resources::checks::{KIND, RolloutCheck};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -32,13 +33,11 @@ impl ValidCheck {
 
 /// The only RolloutCheck of a file.
 pub(super) fn rollout_check(path: &Path) -> Result<ValidCheck, Failure> {
-    let file = [(input::name(path), input::read(path).map_err(as_usage)?)];
-    crate::command::lint::require_valid(&file).map_err(as_usage)?;
-    let [(name, text)] = file;
-    let mut objects = resources::parse(&text).unwrap_or_default();
-    objects.retain(|object| object["apiVersion"] == API_VERSION && object["kind"] == KIND);
-    match objects.as_slice() {
-        [one] => ValidCheck::of(one),
+    let name = input::name(path);
+    let set = ManifestSet::parse(vec![(name.clone(), input::read(path).map_err(as_usage)?)]);
+    input::require_valid(&set).map_err(as_usage)?;
+    match Vec::from_iter(set.checks()).as_slice() {
+        [one] => ValidCheck::of(&one.object),
         all => {
             let found = crate::show::counted(all.len(), KIND);
             Err(Failure::Usage(format!("{name} holds {found}; -f takes a file with one")))

@@ -1,4 +1,15 @@
+use manifests::ManifestSet;
+use manifests::lint::LintReport;
+use resources::update_rules::{GROUP, UPDATE_BY, UPDATE_LAST};
+use serde_json::json;
+
 use super::*;
+use crate::input::require_valid;
+use crate::show::paint::Paint;
+
+fn lint_all(files: &[(String, String)]) -> LintReport {
+    lint(&ManifestSet::parse(files.to_vec()))
+}
 
 fn report(text: &str) -> String {
     let report = lint_all(&[("a.yaml".to_owned(), text.to_owned())]);
@@ -339,5 +350,28 @@ fn what_the_operator_looks_up_is_found_in_the_files() {
         if rest != class {
             check(&with(", namespace: elsewhere"), &["0 errors, 0 warnings"]);
         }
+    }
+}
+
+#[test]
+fn an_order_excludes_leak_prevention_and_a_deployment_rolls_back_out_of_turn() {
+    for (kind, annotation, first, expected) in [
+        ("StatefulSet", UPDATE_BY, "50%", Some("excludes leak prevention")),
+        ("StatefulSet", UPDATE_LAST, "50%", Some("excludes leak prevention")),
+        ("StatefulSet", UPDATE_BY, "100%", None),
+        ("DaemonSet", UPDATE_BY, "50%", None),
+        ("StatefulSet", GROUP, "50%", None),
+        ("Deployment", GROUP, "50%", Some("does not wait for its group")),
+    ] {
+        let mut rollout = fakeapi::web::rollout();
+        rollout["metadata"]["annotations"] = json!({annotation: "a"});
+        rollout["spec"]["workloadRef"]["kind"] = kind.into();
+        rollout["spec"]["strategy"]["canary"]["steps"] = json!([{"replicas": first}]);
+        let warnings =
+            require_valid(&ManifestSet::parse(vec![("a.json".to_owned(), rollout.to_string())]))
+                .unwrap();
+        let said = warnings.iter().find(|it| it.contains(annotation));
+        assert_eq!(said.is_some(), expected.is_some(), "{kind}: {warnings:?}");
+        assert!(said.zip(expected).is_none_or(|(said, it)| said.contains(it)), "{said:?}");
     }
 }

@@ -2,6 +2,7 @@
 
 use engine::analysis::{Exception, Forecast, Routing, Spec, StepShape, forecast};
 use engine::front::Style;
+use manifests::ManifestSet;
 use resources::checks::{CHECK_ANNOTATION, KIND, RolloutCheck};
 use resources::progress::Share;
 use serde::Serialize;
@@ -103,16 +104,16 @@ pub(super) fn shape(step: &StepView, style: Style, replicas: u32, is_routed: boo
     StepShape { number: step.step, updated, stable, routing: is_routed.then_some(routing) }
 }
 
-/// `None` if the rollout has no checks. Its RolloutCheck is one of `objects`, or else that of the cluster.
+/// `None` if the rollout has no checks. Its RolloutCheck is in `set`, or else that of the cluster.
 pub(super) async fn planned(
     rollout: &Value,
-    objects: &[Value],
+    set: &ManifestSet,
     session: Option<&Session>,
 ) -> Option<PlannedChecks> {
     let name = rollout["metadata"]["annotations"][CHECK_ANNOTATION]
         .as_str()
         .filter(|it| !it.is_empty())?;
-    let spec = find(rollout, name, objects, session).await.and_then(read);
+    let spec = find(rollout, name, set, session).await.and_then(read);
     let words =
         spec.as_ref().map_or_else(String::clone, |it| show::checks::timing(it, "step", &[]));
     Some(PlannedChecks {
@@ -128,16 +129,16 @@ pub(super) async fn planned(
 async fn find(
     rollout: &Value,
     name: &str,
-    objects: &[Value],
+    set: &ManifestSet,
     session: Option<&Session>,
 ) -> Result<Value, String> {
     let namespace = &rollout["metadata"]["namespace"];
-    let in_files = objects.iter().find(|it| {
+    let in_files = set.checks().map(|it| &it.object).filter(|it| {
         let meta = &it["metadata"];
         let is_beside = meta["namespace"].is_null() || meta["namespace"] == *namespace;
-        it["kind"] == KIND && meta["name"] == name && is_beside
+        meta["name"] == name && is_beside
     });
-    match (in_files, session) {
+    match (in_files.last(), session) {
         (Some(object), _) => Ok(object.clone()),
         (None, None) => Err("is not in the files, so the time that it adds is unknown".to_owned()),
         (None, Some(session)) => {
@@ -189,10 +190,15 @@ mod tests {
             (&[], Some(&without), None, "RolloutCheck web does not exist"),
             (&[], None, None, "RolloutCheck web is not in the files"),
         ] {
-            let plan = planned(&rollout, objects, session).await.unwrap();
+            let plan =
+                planned(&rollout, &ManifestSet::rendered("a.yaml", objects.to_vec()), session)
+                    .await
+                    .unwrap();
             assert_eq!(plan.seconds_per_step, seconds);
             assert!(plan.message.contains(says), "{}", plan.message);
         }
-        assert!(planned(&json!({}), &example, None).await.is_none());
+        assert!(
+            planned(&json!({}), &ManifestSet::rendered("a.yaml", example), None).await.is_none()
+        );
     }
 }

@@ -1,11 +1,9 @@
 //! The order of turns in a rollout's `sluice.dev/group`.
 
-use cluster::Front;
+use manifests::ManifestSet;
 use serde::Serialize;
 use serde_json::Value;
 use verbs::{Session, group};
-
-use crate::command::lint::kind::front;
 
 /// A group as it is once the files are applied.
 #[derive(Debug, Serialize)]
@@ -28,7 +26,7 @@ impl PlannedGroup {
 /// The members are those of the files, and those in the cluster that the files do not replace.
 pub(super) async fn planned(
     rollout: &Value,
-    objects: &[Value],
+    set: &ManifestSet,
     session: Option<&Session>,
 ) -> Option<PlannedGroup> {
     let name = group::name(rollout)?;
@@ -40,9 +38,8 @@ pub(super) async fn planned(
         None => Vec::new(),
     };
     let mut members: Vec<String> = live.iter().map(|(_, it)| field(it, "name")).collect();
-    for object in objects.iter().chain([rollout]) {
-        let is_rollout = matches!(front(object), Some(Front::StatefulsetRollout | Front::Rollout));
-        if is_rollout && field(object, "namespace") == field(rollout, "namespace") {
+    for object in set.rollouts().map(|it| &it.object).chain([rollout]) {
+        if field(object, "namespace") == field(rollout, "namespace") {
             let member = field(object, "name");
             members.retain(|it| *it != member);
             members.extend((group::name(object) == Some(name)).then_some(member));
@@ -81,7 +78,11 @@ mod tests {
             (None, ": a, then c"),
             (Some(&session), ": a, then b, then c; now it is the turn of b"),
         ] {
-            let words = planned(&files[0], &files, session).await.unwrap().words();
+            let words =
+                planned(&files[0], &ManifestSet::rendered("a.yaml", files.to_vec()), session)
+                    .await
+                    .unwrap()
+                    .words();
             assert!(words.ends_with(expected), "{words}");
         }
     }

@@ -11,20 +11,22 @@ mod percent;
 mod revision;
 mod steps;
 
+use std::borrow::Cow;
 use std::path::PathBuf;
 
 use cluster::{Front, Kind};
+use manifests::ManifestSet;
+use manifests::object::{front, workload_kind};
 use serde_json::Value;
 use verbs::facts::rollout::RolloutFacts;
 use verbs::find::find;
 use verbs::name::RolloutName;
 use verbs::{RefusalReason, Session};
 
-use super::lint::kind::{front, workload_kind};
-use super::lint::{budgets, cross, require_valid};
 use crate::bedrock_flags::BedrockFlags;
 use crate::connection::ConnectionArgs;
 use crate::exit::{CommandResult, Exit, Failure};
+use crate::input::{read_all, require_valid};
 use crate::out::{Out, PlainFormat};
 use crate::stderr::print_error;
 
@@ -80,8 +82,8 @@ pub(crate) async fn run(flags: &PlanArgs, out: &mut Out) -> CommandResult {
 async fn of_name(flags: &PlanArgs, name: &RolloutName, out: &mut Out) -> CommandResult {
     let session = flags.connection.open().await?;
     let found = find(&session, name).await?;
-    let checks = checks::planned(&found.raw, &[], Some(&session)).await;
-    let group = group::planned(&found.raw, &[], Some(&session)).await;
+    let checks = checks::planned(&found.raw, &ManifestSet::default(), Some(&session)).await;
+    let group = group::planned(&found.raw, &ManifestSet::default(), Some(&session)).await;
     match found.front {
         Front::StatefulsetRollout => {
             no_replicas(flags)?;
@@ -112,33 +114,29 @@ async fn of_name(flags: &PlanArgs, name: &RolloutName, out: &mut Out) -> Command
 
 /// Plans each rollout of the files. The exit code is that of the first one that fails or is blocked.
 async fn of_files(flags: &PlanArgs, out: &mut Out) -> CommandResult {
-    let files = crate::input::read_all(&flags.filename, flags.recursive)?;
-    let mut objects: Vec<Value> =
-        files.iter().flat_map(|(_, text)| resources::parse(text)).flatten().collect();
-    if let Some(namespace) = &flags.connection.namespace {
-        default_namespace(&mut objects, namespace);
-    }
-    let is_planned =
-        |it: &&Value| matches!(front(it), Some(Front::StatefulsetRollout | Front::Rollout));
-    let rollouts: Vec<&Value> = objects.iter().filter(is_planned).collect();
+    let mut set = read_all(&flags.filename, flags.recursive)?;
+    let has_rollout = set.rollouts().next().is_some();
     // In a folder that has both, the flags say which is meant.
-    if (rollouts.is_empty() || flags.bedrock.is_given())
-        && let Some((name, text)) = flags.bedrock.file(&files)?
+    if (!has_rollout || flags.bedrock.is_given())
+        && let Some(file) = flags.bedrock.file(&set)?
     {
-        return objects::run(flags, name, text, out);
+        return objects::run(flags, &file.name, &file.text, out);
     }
-    require_valid(&files)?;
-    if rollouts.is_empty() {
+    require_valid(&set)?;
+    if !has_rollout {
         let why = "nothing to plan: the files have no StatefulsetRollout, no Rollout of \
                    rollouts.kruise.io, and no bedrock.yaml";
         return Err(Failure::Failed(why.to_owned()));
     }
+    if let Some(namespace) = &flags.connection.namespace {
+        set = set.in_namespace(namespace);
+    }
     let mut exits = Vec::new();
-    for rollout in rollouts {
+    for rollout in set.rollouts() {
         if !exits.is_empty() {
             out.line(if flags.output == PlainFormat::Yaml { "---" } else { "" })?;
         }
-        exits.push(match of_manifest(flags, rollout, &objects, out).await {
+        exits.push(match of_manifest(flags, &rollout.object, &set, out).await {
             Ok(exit) => exit,
             Err(failure @ Failure::Output(_)) => return Err(failure),
             Err(failure) => {
@@ -150,16 +148,10 @@ async fn of_files(flags: &PlanArgs, out: &mut Out) -> CommandResult {
     Ok(exits.into_iter().find(|exit| *exit != Exit::Done).unwrap_or(Exit::Done))
 }
 
-fn default_namespace(objects: &mut [Value], namespace: &str) {
-    for metadata in objects.iter_mut().filter_map(|it| it.get_mut("metadata")?.as_object_mut()) {
-        metadata.entry("namespace").or_insert_with(|| namespace.into());
-    }
-}
-
 async fn of_manifest(
     flags: &PlanArgs,
     rollout: &Value,
-    objects: &[Value],
+    set: &ManifestSet,
     out: &mut Out,
 ) -> CommandResult {
     let name = rollout["metadata"]["name"].as_str().unwrap_or_default();
@@ -170,20 +162,19 @@ async fn of_manifest(
         no_replicas(flags)?;
         let session = in_namespace(flags, rollout, flags.connection.open().await?)?;
         let stored = percent::as_stored(&session, manifest).await?;
-        let planned =
-            percent::planned(&session, &stored, &budgets::in_files(rollout, objects)).await?;
-        let checks = checks::planned(&stored, objects, Some(&session)).await;
-        let group = group::planned(&stored, objects, Some(&session)).await;
+        let planned = percent::planned(&session, &stored, &set.budgets_of(rollout)).await?;
+        let checks = checks::planned(&stored, set, Some(&session)).await;
+        let group = group::planned(&stored, set, Some(&session)).await;
         return print_percent(flags, &planned.with(checks, group), out);
     }
     let mut stored = resources::rollout::to_stored(&manifest)
         .map_err(|error| Failure::Failed(format!("rollout {name}: {error}")))?;
-    let mut objects = objects.to_vec();
+    let mut set = Cow::Borrowed(set);
     let mut cluster = None;
     let mut warning = None;
-    let workload = match cross::workload_of(&stored, &objects) {
+    let workload = match set.workload_of(&stored) {
         Some(workload) => {
-            let mut workload = workload.clone();
+            let mut workload = workload.object.clone();
             if workload_kind(&workload).is_some_and(Kind::is_on_nodes)
                 && flags.replicas.is_none()
                 && let Ok(session) = flags.connection.open().await
@@ -202,12 +193,12 @@ async fn of_manifest(
                 ))
             })?;
             let session = in_namespace(flags, rollout, session)?;
-            default_namespace(&mut objects, &session.namespace);
+            set = Cow::Owned(set.into_owned().in_namespace(&session.namespace));
             stored["metadata"]["namespace"] = session.namespace.as_str().into();
             steps::in_cluster(cluster.insert(session), &stored).await?
         }
     };
-    let budgets = workload.as_ref().map(|it| budgets::in_files(it, &objects)).unwrap_or_default();
+    let budgets = workload.as_ref().map(|it| set.budgets_of(it)).unwrap_or_default();
     let source = steps::ReplicaSource {
         workload: workload.as_ref(),
         replicas: flags.replicas,
@@ -216,8 +207,8 @@ async fn of_manifest(
     };
     let mut planned = steps::planned(&stored, &source, None, &budgets)?;
     planned.warning = warning;
-    let group = group::planned(&stored, &objects, cluster.as_ref()).await;
-    let checks = checks::planned(&stored, &objects, cluster.as_ref()).await;
+    let group = group::planned(&stored, &set, cluster.as_ref()).await;
+    let checks = checks::planned(&stored, &set, cluster.as_ref()).await;
     print_steps(flags, &planned.with(checks, group), out)
 }
 

@@ -14,6 +14,7 @@ use engine::front::statefulset_rollout::plan::{Plan, plan, return_to};
 use engine::reason::Reason;
 use engine::world::{Budget, Settings};
 use futures::future::join_all;
+use manifests::lint::budgets::block;
 use resources::statefulset_rollout::{Desired, drift, immutable_changes};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -26,7 +27,6 @@ use verbs::{Session, resource};
 use super::checks::PlannedChecks;
 use super::group::PlannedGroup;
 use super::revision::is_same;
-use crate::command::lint::budgets::block;
 use crate::exit::Failure;
 
 pub(super) use text::render;

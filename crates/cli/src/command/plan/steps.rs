@@ -8,6 +8,8 @@ use cluster::Kind;
 use cluster::cached::CachedBudget;
 use engine::analysis::StepShape;
 use engine::front::Style;
+use manifests::lint::budgets;
+use manifests::lint::steps::at_size;
 use resources::progress::RolloutProgress;
 use resources::rollout::{Rollout, StepPlan, ValidationContext, WorkloadRef, traffic, validate};
 use resources::update_rules::UpdateRules;
@@ -24,7 +26,6 @@ use view::workload::replicas;
 use super::checks::{PlannedChecks, shape};
 use super::group::PlannedGroup;
 use super::pace::{beside, bounds, order, tolerates};
-use crate::command::lint::{budgets, cross};
 use crate::exit::Failure;
 use crate::show::counted;
 use crate::show::paint::{Paint, Tone};
@@ -167,7 +168,7 @@ pub(super) fn planned(
     let (order, bounds) = beside(asked.style, replicas, most).unwrap_or_else(|| {
         (order(kind, &rules, source.labels), bounds(kind, workload, replicas, budgets, &rules))
     });
-    let notes = cross::steps(&seen, &asked, kind, replicas).into_iter().map(|note| note.message);
+    let notes = at_size(&seen, &asked, kind, replicas).into_iter().map(|note| note.message);
     let unread = source.workload.is_none().then(|| {
         format!(
             "planned without {}, so its pace and budgets are unknown",

@@ -7,8 +7,9 @@ mod tests;
 
 use std::path::PathBuf;
 
+use manifests::Manifest;
 use rehearsal::report::Outcome;
-use rehearsal::{Error, Manifest, Rehearsal, Report};
+use rehearsal::{Error, Rehearsal, Report};
 use verbs::Session;
 use verbs::name::RolloutName;
 
@@ -125,11 +126,11 @@ async fn of_cluster(
 fn of_files(flags: &RehearseArgs) -> Result<Prepared, Failure> {
     let input =
         Input::read(flags, flags.connection.namespace.as_deref().unwrap_or("default"), None)?;
-    let mut rollouts: Vec<&Manifest> =
-        input.manifests.iter().filter(|it| it.front().is_some()).collect();
-    let mut seen = std::collections::BTreeSet::new();
-    rollouts
-        .retain(|it| seen.insert((it.front(), it.namespace().to_owned(), it.name().to_owned())));
+    let set = &input.manifests;
+    let is_last = |it: &&Manifest| {
+        it.front().and_then(|front| set.rollout(front, it.namespace(), it.name())) == Some(*it)
+    };
+    let mut rollouts = Vec::from_iter(set.rollouts().filter(is_last));
     let names = Vec::from_iter(rollouts.iter().map(|it| it.name())).join(", ");
     rollouts.retain(|it| flags.rollout.as_ref().is_none_or(|name| name == it.name()));
     let why = match (rollouts.len(), &flags.rollout) {

@@ -34,7 +34,7 @@ static KRUISE: LazyLock<Value> = LazyLock::new(|| {
 });
 
 /// Checks the metadata of a rollout, and the Pod spec of a StatefulsetRollout.
-pub(super) fn rollout(object: &Value) -> Vec<Finding> {
+pub(crate) fn rollout(object: &Value) -> Vec<Finding> {
     let mut findings = metadata(object);
     for invalid in unquoted_rules(object) {
         // Quotes would not make it valid.
@@ -56,7 +56,7 @@ fn unquoted_rules(object: &Value) -> Vec<Finding> {
     rules.err().into_iter().flatten().map(Finding::from).collect()
 }
 
-pub(super) fn workload(kind: Kind, object: &Value) -> Vec<Finding> {
+pub(crate) fn workload(kind: Kind, object: &Value) -> Vec<Finding> {
     let mut findings = match kind {
         Kind::Deployment => check(object, "spec", &DEPLOYMENT),
         Kind::StatefulSet => check(object, "spec", &STATEFULSET),
@@ -77,7 +77,7 @@ pub(super) fn workload(kind: Kind, object: &Value) -> Vec<Finding> {
     findings
 }
 
-pub(super) fn budget(object: &Value) -> Vec<Finding> {
+pub(crate) fn budget(object: &Value) -> Vec<Finding> {
     let mut findings = [metadata(object), check(object, "spec", &BUDGET)].concat();
     let limits = ["spec.minAvailable", "spec.maxUnavailable"];
     for path in limits {

@@ -1,0 +1,151 @@
+//! The rules of `sluice lint`. What is in one file is known when another is checked.
+
+mod annotations;
+mod bedrock_file;
+pub mod budgets;
+mod checks;
+mod kind;
+mod report;
+mod routes;
+pub mod steps;
+
+use cluster::{Front, Kind};
+use resources::rollout::{self, ValidationContext, WorkloadClaim};
+use resources::statefulset_rollout::{self, Capabilities, denies};
+use resources::{Finding, FindingKind};
+use serde_json::Value;
+
+pub use self::report::{LintReport, LocatedFinding};
+use crate::fields;
+use crate::object::{is_budget, is_check, resource, stored, title, workload_kind};
+use crate::set::ManifestSet;
+
+/// Checks every file and object.
+pub fn lint(set: &ManifestSet) -> LintReport {
+    let claims =
+        set.objects().filter(|it| it["kind"] == "Rollout").filter_map(WorkloadClaim::of).collect();
+    let managed = set.objects().filter_map(|it| Some(&set.workload_of(it)?.object)).collect();
+    let linter = Linter { set, claims, managed };
+    let mut report = LintReport::default();
+    for file in set.files() {
+        if let Some(services) = file.services {
+            *report.services.get_or_insert(0) += services;
+            report.remarks.extend(bedrock_file::check(file));
+        }
+        report.remarks.extend(LocatedFinding::malformed(file));
+        for manifest in &file.manifests {
+            let findings = linter.object(&manifest.object, &mut report);
+            report.remarks.extend(findings.iter().map(|it| LocatedFinding::of(file, manifest, it)));
+        }
+    }
+    report
+}
+
+struct Linter<'a> {
+    set: &'a ManifestSet,
+    claims: Vec<WorkloadClaim>,
+    /// The workloads that a Rollout or BatchRelease names.
+    managed: Vec<&'a Value>,
+}
+
+impl Linter<'_> {
+    /// Counts an object in the report, and returns its findings.
+    fn object(&self, object: &Value, report: &mut LintReport) -> Vec<Finding> {
+        if let Some(wrong) = kind::misspelt(object) {
+            return vec![wrong];
+        }
+        let (count, mut findings) = match resource(object) {
+            Some(Front::StatefulsetRollout) => {
+                (&mut report.rollouts, self.statefulset_rollout(object))
+            }
+            Some(Front::Rollout | Front::BatchRelease) => {
+                (&mut report.rollouts, self.rollout(object))
+            }
+            None if is_check(object) => (&mut report.checks, self.check(object)),
+            None => (&mut report.others, self.other(object)),
+        };
+        *count += 1;
+        findings.extend(checks::misnamed(object, self.set));
+        findings
+    }
+
+    fn statefulset_rollout(&self, object: &Value) -> Vec<Finding> {
+        let mut findings = statefulset_rollout::validate(object, &Capabilities::default());
+        let mut more = fields::rollout(object);
+        // The CRD describes a few Pod fields too.
+        more.retain(|it| !findings.contains(it));
+        findings.extend(more);
+        findings.extend(annotations::check(object));
+        findings.extend(self.blocked(Kind::StatefulSet, object, "spec.statefulset.spec.selector"));
+        findings
+    }
+
+    /// A Rollout or BatchRelease.
+    fn rollout(&self, object: &Value) -> Vec<Finding> {
+        let workload = self.set.workload_of(object).map(|it| &it.object);
+        let context =
+            ValidationContext { others: &self.claims, workload, ..ValidationContext::default() };
+        let mut findings = rollout::validate(object, &context);
+        findings.extend(fields::rollout(object));
+        if !denies(&findings)
+            && object["kind"] == "Rollout"
+            && let Some(stored) = stored(object)
+        {
+            match workload {
+                Some(workload) => findings.extend(steps::check(object, &stored, workload)),
+                None => findings.extend(self.misnamed(object, &stored["spec"]["workloadRef"])),
+            }
+            findings.extend(routes::check(&stored, self.set));
+            findings.extend(annotations::check(&stored));
+        }
+        // The webhook keeps the wording of OpenKruise, which has no remedy.
+        let with_remedy = |it: Finding| match it.kind {
+            FindingKind::InvalidSize => {
+                it.with_action("write it like 5 or 20%, without quotes or spaces")
+            }
+            _ => it,
+        };
+        findings.into_iter().map(with_remedy).collect()
+    }
+
+    fn check(&self, object: &Value) -> Vec<Finding> {
+        let mut findings = resources::checks::validate(object);
+        findings.extend(checks::unused(object, self.set));
+        findings.extend(checks::steps(object, self.set));
+        findings
+    }
+
+    fn other(&self, object: &Value) -> Vec<Finding> {
+        match workload_kind(object) {
+            Some(kind) if self.managed.contains(&object) => {
+                let mut findings = fields::workload(kind, object);
+                findings.extend(self.blocked(kind, object, "spec.selector"));
+                findings.extend(resources::update_rules::misplaced(object, ""));
+                findings
+            }
+            None if is_budget(object) => fields::budget(object),
+            _ => Vec::new(),
+        }
+    }
+
+    fn blocked(&self, kind: Kind, object: &Value, path: &str) -> Option<Finding> {
+        budgets::block(kind, &self.set.budgets_of(object)).map(|why| Finding::warning(path, why))
+    }
+
+    /// A Rollout's workload is missing. If one of its kind has no rollout, the name is probably wrong.
+    fn misnamed(&self, rollout: &Value, reference: &Value) -> Option<Finding> {
+        let kind = workload_kind(reference)?;
+        let other = self
+            .set
+            .objects()
+            .find(|it| workload_kind(it) == Some(kind) && !self.managed.contains(it))?;
+        let path = if rollout["spec"]["objectRef"].is_null() {
+            "spec.workloadRef"
+        } else {
+            "spec.objectRef"
+        };
+        let (kind, name, other) = (kind.word(), &reference["name"], title(other));
+        let message = format!("{kind} {name} is not in the files, but {other:?} is");
+        Some(Finding::warning(path, message).with_action("check name and namespace"))
+    }
+}
