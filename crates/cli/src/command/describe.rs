@@ -93,15 +93,17 @@ async fn show(
     let found = find(session, &flags.name).await?;
     let (paint, room, now) = (out.paint(), out.room(), clock.now());
     let described = match found.front {
-        Front::StatefulsetRollout => by_percent(session, &found, paint, room, now).await?,
-        Front::Rollout => by_steps(session, &found, paint, room, now).await?,
+        Front::StatefulsetRollout => {
+            of_statefulset_rollout(session, &found, paint, room, now).await?
+        }
+        Front::Rollout => of_rollout(session, &found, paint, room, now).await?,
         Front::BatchRelease => of_release(session, &found, paint, room, now).await?,
     };
     out.document(flags.output.into(), &described, |paint| text(&described, paint, now))?;
     Ok(Exit::Done)
 }
 
-async fn by_percent(
+async fn of_statefulset_rollout(
     session: &Session,
     found: &FoundRollout,
     paint: Paint,
@@ -134,7 +136,7 @@ async fn by_percent(
     })
 }
 
-async fn by_steps(
+async fn of_rollout(
     session: &Session,
     found: &FoundRollout,
     paint: Paint,

@@ -3,7 +3,7 @@
 use serde_json::Value;
 use verbs::{Session, caveat};
 
-use super::steps;
+use super::rollout;
 
 /// Gives `written` the status of the live DaemonSet. Returns the warning if steps cannot hold the change.
 pub(super) async fn compare(
@@ -11,7 +11,7 @@ pub(super) async fn compare(
     rollout: &Value,
     written: &mut Value,
 ) -> Option<String> {
-    let live = steps::in_cluster(session, rollout).await.ok()??;
+    let live = rollout::in_cluster(session, rollout).await.ok()??;
     written["status"] = live["status"].clone();
     let accepted = caveat::accepts_lost_nodes([rollout, written], None);
     caveat::unheld_change(

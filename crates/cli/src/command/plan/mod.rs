@@ -1,15 +1,15 @@
 //! `sluice plan`: what would move, in which order, under which budget, and what is waited for.
 //!
-//! [`percent`] plans a StatefulsetRollout, [`steps`] a Rollout, and [`objects`] a `bedrock.yaml`.
+//! [`statefulset_rollout`] plans a StatefulsetRollout, [`rollout`] a Rollout, and [`objects`] a `bedrock.yaml`.
 
 mod checks;
 mod daemonset;
 mod group;
 mod objects;
 mod pace;
-mod percent;
+mod statefulset_rollout;
 mod revision;
-mod steps;
+mod rollout;
 
 use std::borrow::Cow;
 use std::path::PathBuf;
@@ -87,23 +87,23 @@ async fn of_name(flags: &PlanArgs, name: &RolloutName, out: &mut Out) -> Command
     match found.front {
         Front::StatefulsetRollout => {
             no_replicas(flags)?;
-            let planned = percent::planned(&session, &found.raw, &[]).await?;
-            print_percent(flags, &planned.with(checks, group), out)
+            let planned = statefulset_rollout::planned(&session, &found.raw, &[]).await?;
+            print_statefulset_rollout(flags, &planned.with(checks, group), out)
         }
         Front::Rollout => {
             let facts = RolloutFacts::fetch(&session, found.raw.clone()).await?;
             let workload = facts.workload.as_ref().map(|workload| &workload.raw);
             let state = view::state::RolloutState::of(&facts.rollout, workload);
-            let source = steps::ReplicaSource {
+            let source = rollout::ReplicaSource {
                 workload,
                 replicas: flags.replicas,
                 release: facts.release.as_ref(),
                 labels: facts.workload.as_ref().map_or(&[], |it| &it.labels),
             };
             let budgets = facts.workload.as_ref().map_or(&[][..], |it| &it.budgets);
-            let mut planned = steps::planned(&found.raw, &source, Some(&state), budgets)?;
+            let mut planned = rollout::planned(&found.raw, &source, Some(&state), budgets)?;
             planned.warning = verbs::caveat::unheld_release(&session, &facts).await;
-            print_steps(flags, &planned.with(checks, group), out)
+            print_rollout(flags, &planned.with(checks, group), out)
         }
         Front::BatchRelease => Ok(found.refuse(
             RefusalReason::Unsupported,
@@ -161,11 +161,12 @@ async fn of_manifest(
     if front(rollout) == Some(Front::StatefulsetRollout) {
         no_replicas(flags)?;
         let session = in_namespace(flags, rollout, flags.connection.open().await?)?;
-        let stored = percent::as_stored(&session, manifest).await?;
-        let planned = percent::planned(&session, &stored, &set.budgets_of(rollout)).await?;
+        let stored = statefulset_rollout::as_stored(&session, manifest).await?;
+        let planned =
+            statefulset_rollout::planned(&session, &stored, &set.budgets_of(rollout)).await?;
         let checks = checks::planned(&stored, set, Some(&session)).await;
         let group = group::planned(&stored, set, Some(&session)).await;
-        return print_percent(flags, &planned.with(checks, group), out);
+        return print_statefulset_rollout(flags, &planned.with(checks, group), out);
     }
     let mut stored = resources::rollout::to_stored(&manifest)
         .map_err(|error| Failure::Failed(format!("rollout {name}: {error}")))?;
@@ -195,21 +196,21 @@ async fn of_manifest(
             let session = in_namespace(flags, rollout, session)?;
             set = Cow::Owned(set.into_owned().in_namespace(&session.namespace));
             stored["metadata"]["namespace"] = session.namespace.as_str().into();
-            steps::in_cluster(cluster.insert(session), &stored).await?
+            rollout::in_cluster(cluster.insert(session), &stored).await?
         }
     };
     let budgets = workload.as_ref().map(|it| set.budgets_of(it)).unwrap_or_default();
-    let source = steps::ReplicaSource {
+    let source = rollout::ReplicaSource {
         workload: workload.as_ref(),
         replicas: flags.replicas,
         release: None,
         labels: &[],
     };
-    let mut planned = steps::planned(&stored, &source, None, &budgets)?;
+    let mut planned = rollout::planned(&stored, &source, None, &budgets)?;
     planned.warning = warning;
     let group = group::planned(&stored, &set, cluster.as_ref()).await;
     let checks = checks::planned(&stored, &set, cluster.as_ref()).await;
-    print_steps(flags, &planned.with(checks, group), out)
+    print_rollout(flags, &planned.with(checks, group), out)
 }
 
 /// The session in the namespace of a manifest. `-n` must not name another.
@@ -238,15 +239,19 @@ fn no_replicas(flags: &PlanArgs) -> Result<(), Failure> {
     Err(Failure::Usage(why.to_owned()))
 }
 
-fn print_percent(flags: &PlanArgs, planned: &percent::PercentPlan, out: &mut Out) -> CommandResult {
+fn print_statefulset_rollout(
+    flags: &PlanArgs,
+    planned: &statefulset_rollout::StatefulsetRolloutPlan,
+    out: &mut Out,
+) -> CommandResult {
     let room = out.room();
-    let text = |paint| percent::render(planned, paint, room);
+    let text = |paint| statefulset_rollout::render(planned, paint, room);
     out.document(flags.output.into(), planned, text)?;
     Ok(if planned.is_blocked() { Exit::Blocked } else { Exit::Done })
 }
 
-fn print_steps(flags: &PlanArgs, planned: &steps::StepsPlan, out: &mut Out) -> CommandResult {
+fn print_rollout(flags: &PlanArgs, planned: &rollout::RolloutPlan, out: &mut Out) -> CommandResult {
     let room = out.room();
-    out.document(flags.output.into(), planned, |paint| steps::render(planned, paint, room))?;
+    out.document(flags.output.into(), planned, |paint| rollout::render(planned, paint, room))?;
     Ok(if planned.blocked.is_some() { Exit::Blocked } else { Exit::Done })
 }

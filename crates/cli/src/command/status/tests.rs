@@ -1,4 +1,4 @@
-mod steps;
+mod rollout;
 
 use fakeapi::{FakeApi, rollout};
 use serde_json::{Value, json};

@@ -37,7 +37,7 @@ const TIMEOUT: Duration = Duration::from_secs(20);
 /// The output of `plan` for a StatefulsetRollout.
 #[derive(Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct PercentPlan {
+pub(super) struct StatefulsetRolloutPlan {
     namespace: String,
     name: String,
     statefulset: String,
@@ -117,7 +117,7 @@ impl From<&Hold> for Blocker {
     }
 }
 
-impl PercentPlan {
+impl StatefulsetRolloutPlan {
     pub(super) fn with(self, checks: Option<PlannedChecks>, group: Option<PlannedGroup>) -> Self {
         let updated = self.target.max(self.moved);
         let stable = self.replicas.saturating_sub(updated);
@@ -162,7 +162,7 @@ pub(super) async fn planned(
     session: &Session,
     object: &Value,
     budgets: &[CachedBudget],
-) -> Result<PercentPlan, Failure> {
+) -> Result<StatefulsetRolloutPlan, Failure> {
     // Before the caches, which would only time out where this says what is wrong.
     let workload = StatefulsetRolloutFacts::fetch(session, object.clone()).await?.workload;
     let caches = filled(session).await?;
@@ -256,20 +256,20 @@ fn of(
     desired: &Desired,
     live: Option<&Value>,
     returns_to: Option<String>,
-) -> PercentPlan {
+) -> StatefulsetRolloutPlan {
     let differs = live.is_some_and(|live| {
         let paths = drift(live, desired.document());
         paths.iter().any(|path| path.starts_with("spec.template"))
     });
     let (applies, fresh) = (differs || returns_to.is_some(), differs && returns_to.is_none());
     let rollout = &world.rollout;
-    let base = PercentPlan {
+    let base = StatefulsetRolloutPlan {
         namespace: key.namespace.clone(),
         name: key.name.clone(),
         statefulset: rollout.workload_name.clone(),
         percent: rollout.percent.get(),
         paused: rollout.pause_requested,
-        ..PercentPlan::default()
+        ..StatefulsetRolloutPlan::default()
     };
     let owned = world.other_owner().map(|owner| Blocker {
         reason: "OwnedByAnother".to_owned(),
@@ -284,7 +284,7 @@ fn of(
     });
     let Some(plan) = plan(world, fresh, Clock::system().now()) else {
         let replicas = rollout.replicas.unwrap_or(1);
-        return PercentPlan {
+        return StatefulsetRolloutPlan {
             creates: true,
             replicas,
             target: replicas,
@@ -299,7 +299,7 @@ fn of(
     let goes_back =
         returns_to.as_ref().is_some_and(|it| world.status.history.finished.contains(it));
     let compared = open.and_then(|it| it.baseline.clone()).unwrap_or_default().compared;
-    PercentPlan {
+    StatefulsetRolloutPlan {
         compared: (open.is_some() || (applies && !goes_back)).then_some(compared),
         applies,
         returns_to,

@@ -1,11 +1,11 @@
 //! The plan of a StatefulsetRollout as text.
 
-use super::{PercentPlan, PlannedPod};
+use super::{PlannedPod, StatefulsetRolloutPlan};
 use crate::command::plan::group::PlannedGroup;
 use crate::show::paint::{Paint, Tone};
 use crate::show::table::{Cell, columns, pairs, toned};
 
-impl PercentPlan {
+impl StatefulsetRolloutPlan {
     /// The group of each Pod, from 1. None spans two domains, and a Pod that is not ready is in none.
     fn groups(&self) -> Vec<Option<usize>> {
         let mut groups = vec![None; self.order.len()];
@@ -23,7 +23,11 @@ impl PercentPlan {
     }
 }
 
-pub(in crate::command::plan) fn render(plan: &PercentPlan, paint: Paint, room: usize) -> String {
+pub(in crate::command::plan) fn render(
+    plan: &StatefulsetRolloutPlan,
+    paint: Paint,
+    room: usize,
+) -> String {
     let first = match (plan.creates, &plan.returns_to) {
         (true, _) => {
             format!("creates StatefulSet {} with {} Pods", plan.statefulset, plan.replicas)
@@ -120,7 +124,7 @@ mod tests {
             unready,
             ..PlannedPod::default()
         };
-        let plan = PercentPlan {
+        let plan = StatefulsetRolloutPlan {
             namespace: "default".to_owned(),
             name: "tester".to_owned(),
             statefulset: "tester".to_owned(),
@@ -144,7 +148,7 @@ mod tests {
                 message: "the budget has no room".to_owned(),
                 blocks: true,
             }),
-            ..PercentPlan::default()
+            ..StatefulsetRolloutPlan::default()
         };
         insta::assert_snapshot!(render(&plan, Paint { on: false }, usize::MAX));
     }
@@ -159,7 +163,8 @@ mod tests {
         let mut order = vec![PlannedPod { unready: true, ..pod("b", false) }];
         order.extend(["a", "a", "a", "b"].map(|domain| pod(domain, false)));
         order.extend([pod("b", true), pod("b", true)]);
-        let plan = PercentPlan { order, at_once: 2, ..PercentPlan::default() };
+        let plan =
+            StatefulsetRolloutPlan { order, at_once: 2, ..StatefulsetRolloutPlan::default() };
         assert_eq!(plan.groups(), [None, Some(1), Some(1), Some(2), Some(3), Some(4), Some(5)]);
     }
 }

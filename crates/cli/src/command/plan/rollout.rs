@@ -46,7 +46,7 @@ pub(super) struct ReplicaSource<'a> {
 /// The output of `plan` for a Rollout.
 #[derive(Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct StepsPlan {
+pub(super) struct RolloutPlan {
     namespace: String,
     name: String,
     /// `deployment/web`.
@@ -90,7 +90,7 @@ pub(super) struct StepsPlan {
     shapes: Vec<StepShape>,
 }
 
-impl StepsPlan {
+impl RolloutPlan {
     pub(super) fn with(self, checks: Option<PlannedChecks>, group: Option<PlannedGroup>) -> Self {
         Self { checks: checks.map(|it| it.at(&self.shapes, &[], "")), group, ..self }
     }
@@ -133,7 +133,7 @@ pub(super) fn planned(
     source: &ReplicaSource<'_>,
     state: Option<&RolloutState>,
     budgets: &[CachedBudget],
-) -> Result<StepsPlan, Failure> {
+) -> Result<RolloutPlan, Failure> {
     let seen: Rollout = decoded(rollout, "rollout")?;
     let name = seen.metadata.name.clone().unwrap_or_default();
     let namespace = seen.metadata.namespace.clone().unwrap_or_else(|| "default".to_owned());
@@ -185,7 +185,7 @@ pub(super) fn planned(
     let by_ordinal =
         kind == Some(Kind::StatefulSet) && verbs::detail::rules::order(&rules, &[]).is_none();
     let is_routed = matches!(routing, Ok(Some(_)));
-    Ok(StepsPlan {
+    Ok(RolloutPlan {
         shapes: views.iter().map(|it| shape(it, asked.style, replicas, is_routed)).collect(),
         style: seen.spec.style_name(),
         routes: routing.ok().flatten().map(|it| objects(&it.targets)).unwrap_or_default(),
@@ -272,7 +272,7 @@ fn end(plan: &StepPlan, replicas: u32, kind: Option<Kind>) -> String {
 }
 
 /// Human-readable text.
-pub(super) fn render(plan: &StepsPlan, paint: Paint, room: usize) -> String {
+pub(super) fn render(plan: &RolloutPlan, paint: Paint, room: usize) -> String {
     let lines: Vec<(&str, Cell)> = vec![
         ("Rollout", format!("{}/{}", plan.namespace, plan.name).into()),
         (
