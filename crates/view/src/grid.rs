@@ -1,5 +1,6 @@
 //! Pods as a grid, one cell each, so that a thousand fit on a screen.
 
+use engine::world::PodState;
 use jiff::Timestamp;
 use resources::progress::PodProgress;
 

@@ -1,7 +1,7 @@
 //! Problems that a rollout's phase does not show: a silent operator, changes that are not held, more
 //! updated Pods than the step allows.
 
-use engine::front::{batch_release, statefulset_rollout};
+use engine::front::{batch_release, rollout, statefulset_rollout};
 use engine::reason::Reason;
 use jiff::Timestamp;
 use resources::progress::{

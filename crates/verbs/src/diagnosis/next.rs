@@ -1,7 +1,7 @@
 //! Turns remedies into commands.
 
 use cluster::{Front, Kind};
-use engine::analysis::Verdict;
+use engine::analysis::{self, Verdict};
 use engine::explain::{Details, HeldBy};
 use engine::history::ReleaseHistory;
 use engine::quantity::IntOrPercent;
