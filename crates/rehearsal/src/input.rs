@@ -4,10 +4,10 @@ use cluster::Front;
 use manifests::object::workload_kind;
 use manifests::{Manifest, ManifestSet};
 use serde_json::Value;
-use verbs::facts::workload;
 use verbs::find::find;
 use verbs::name::{NamedKind, RolloutName};
 use verbs::{Session, VerbError, read};
+use view::workload;
 
 use crate::files::{Files, Subject, as_workload};
 use crate::pods::StartUp;

@@ -2,7 +2,6 @@
 
 use cluster::elector;
 use cluster::lease::{Durations, LeaseRecord};
-use engine::front::rollout;
 use jiff::Timestamp;
 use serde_json::Value;
 use view::warning::Warning;

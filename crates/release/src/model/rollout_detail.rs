@@ -161,7 +161,4 @@ pub struct RolloutOutcome {
     /// Why it may not take effect.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
-    /// For the page: whether Pods are down because of Nodes.
-    #[serde(skip)]
-    pub has_stranded_pods: bool,
 }

@@ -131,7 +131,7 @@ fn steps(found: &FoundRollout, step: Option<i64>, is_checking: bool) -> Result<E
     } else {
         let size = plan(&rollout).ok().and_then(|plan| {
             let index = usize::try_from(current).ok()?;
-            let share = Share::of_rollout(&rollout).into_iter().nth(index).flatten();
+            let share = Share::of_steps(&rollout).into_iter().nth(index).flatten();
             let share = share.map(|share| format!("; traffic: {share}")).unwrap_or_default();
             plan.steps.get(index).map(|step| format!("{}{share}", step.replicas))
         });

@@ -16,7 +16,7 @@ use view::{kind, rejected};
 use super::{Edit, checks, spec};
 use crate::find::{self, FoundRollout};
 use crate::read::decoded;
-use crate::{RefusalReason, Session, VerbError, group, patch};
+use crate::{RefusalReason, Session, VerbError, patch};
 
 /// A Rollout's workload, if [`decide`] needs it.
 pub(super) async fn workload(

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 use view::Summary;
-use view::plan::{StepView, plan, steps};
+use view::plan::StepView;
 
 use super::rules::RulesView;
 use super::workload::{BudgetView, RevisionView, budgets, revisions};

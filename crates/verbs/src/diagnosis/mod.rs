@@ -12,9 +12,9 @@ use engine::remedy::Remedy;
 use resources::progress::RolloutProgress;
 use serde::Serialize;
 use serde_json::json;
+use view::Summary;
 use view::blocked::Blocked;
 use view::state::{AfterChecks, RolloutState, kept_after_rollback};
-use view::{Summary, rejected};
 
 use self::next::NextSteps;
 use crate::facts::StatefulsetRolloutFacts;
