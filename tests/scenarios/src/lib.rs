@@ -12,12 +12,11 @@ pub mod kinds;
 mod kit;
 mod order;
 pub mod outages;
-#[macro_use]
 mod registry;
 mod scenario;
 mod rollout;
 mod statefulset_rollout;
 
 pub use env::{Env, Failure, Outcome};
-pub use order::longest_first;
+pub use order::{longest_first, one_of_each_theme};
 pub use scenario::{Scenario, all};

@@ -1,4 +1,6 @@
-//! The order in which scenarios start on a real cluster.
+//! Which scenarios start on a real cluster, and in which order.
+
+use std::cmp::Reverse;
 
 use crate::Scenario;
 
@@ -62,17 +64,43 @@ const LONGEST: &[&str] = &[
 
 /// Sorts the longest first, so that the run does not end waiting for a few that started late.
 pub fn longest_first(mut scenarios: Vec<Scenario>) -> Vec<Scenario> {
-    let place = |scenario: &Scenario| LONGEST.iter().position(|name| *name == scenario.name);
     // The registry ends with the batch releases, which take longer because they cover several kinds.
     scenarios.reverse();
-    scenarios.sort_by_key(|scenario| place(scenario).unwrap_or(LONGEST.len()));
+    scenarios.sort_by_key(place);
     scenarios
+}
+
+/// The first quick scenario of each theme, or its shortest if all take long. Expects the registry's order.
+pub fn one_of_each_theme(scenarios: &[Scenario]) -> Vec<Scenario> {
+    let themes = scenarios.chunk_by(|one, next| one.theme == next.theme);
+    themes.filter_map(|theme| theme.iter().copied().min_by_key(|it| Reverse(place(it)))).collect()
+}
+
+/// Its place among the longest; all others share the last.
+fn place(scenario: &Scenario) -> usize {
+    LONGEST.iter().position(|name| *name == scenario.name).unwrap_or(LONGEST.len())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::all;
+
+    #[test]
+    fn a_sample_has_each_theme_once() {
+        let mut themes = Vec::from_iter(all().iter().map(|it| it.theme));
+        themes.dedup();
+        assert_eq!(Vec::from_iter(one_of_each_theme(&all()).iter().map(|it| it.theme)), themes);
+    }
+
+    #[test]
+    fn a_sample_prefers_quick_scenarios() {
+        let pick = |names: [&'static str; 3]| {
+            one_of_each_theme(&names.map(|name| Scenario { name, ..all()[0] }))[0].name
+        };
+        assert_eq!(pick([LONGEST[0], "first", "second"]), "first");
+        assert_eq!(pick([LONGEST[0], LONGEST[2], LONGEST[1]]), LONGEST[2]);
+    }
 
     #[test]
     fn all_that_are_named_come_first_and_in_that_order() {

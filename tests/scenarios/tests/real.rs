@@ -3,6 +3,7 @@
 //!
 //! Each scenario gets a namespace of its own, which is deleted if it passes. `SLUICE_SCENARIOS_ONLY`,
 //! or an argument, picks scenarios by parts of their theme or name, with commas between them;
+//! `SLUICE_SCENARIOS_SAMPLE=true` runs one quick scenario of each theme, among those that apply;
 //! `SLUICE_SCENARIOS_ADMISSION=true` says that the admission webhook is called;
 //! `SLUICE_SCENARIOS_MIN_READY=true` that the gate `MinReadySecondsStrategy` is on, so only its theme runs;
 //! `SLUICE_SCENARIOS_AT_ONCE` how many run at once (8); `SLUICE_SCENARIOS_PATIENCE` by how much limits
@@ -30,7 +31,7 @@ use futures::StreamExt;
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::{Client, Config};
 use scenarios::env::Refused;
-use scenarios::{Env, Failure, Outcome, Scenario, all, longest_first};
+use scenarios::{Env, Failure, Outcome, Scenario, all, longest_first, one_of_each_theme};
 use serde_json::json;
 use tokio::time::Instant;
 
@@ -109,6 +110,10 @@ fn setting(name: &str) -> Option<String> {
     std::env::var(format!("SLUICE_SCENARIOS_{name}")).ok().filter(|value| !value.is_empty())
 }
 
+fn is_on(name: &str) -> bool {
+    setting(name).is_some_and(|value| value == "true")
+}
+
 /// A setting that is a list.
 fn several(words: &str) -> Vec<String> {
     words.split(',').map(str::trim).filter(|word| !word.is_empty()).map(str::to_owned).collect()
@@ -145,10 +150,10 @@ async fn run(kubeconfig: &Path) -> Counts {
     );
     let patience = number("PATIENCE", 3);
     let at_once = usize::try_from(number("AT_ONCE", 8)).unwrap_or(8);
-    let admission = setting("ADMISSION").is_some_and(|value| value == "true");
+    let admission = is_on("ADMISSION");
     let only = only();
-    let min_ready = setting("MIN_READY").is_some_and(|value| value == "true");
-    let chosen: Vec<Scenario> = longest_first(all())
+    let min_ready = is_on("MIN_READY");
+    let mut chosen: Vec<Scenario> = all()
         .into_iter()
         .filter(|scenario| scenario.needs_services().is_none_or(|it| it == services.is_some()))
         .filter(|scenario| scenario.needs_min_ready_gate() == min_ready)
@@ -161,6 +166,10 @@ async fn run(kubeconfig: &Path) -> Counts {
             named && (admission || !scenario.needs_admission())
         })
         .collect();
+    if is_on("SAMPLE") {
+        chosen = one_of_each_theme(&chosen);
+    }
+    let chosen = longest_first(chosen);
     let namespaces = several(&setting("NAMESPACES").unwrap_or_default());
     assert!(
         namespaces.is_empty() || namespaces.len() == chosen.len(),
