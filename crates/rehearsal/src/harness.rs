@@ -1,13 +1,13 @@
-//! An embedded cluster in virtual time, with as many operators on it as a test wants.
+//! An embedded cluster in virtual time, with the operator on it.
 
 use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
-use cluster::{Clock, Durations, Elector, Leadership};
+use cluster::{Clock, Leadership};
 use controller::admission::{Webhook, hooks};
-use controller::{Controller, ControllerSettings, Integrations, LeaseLost, Wiring};
+use controller::{ControllerSettings, Integrations, LeaseLost, Wiring};
 use futures::FutureExt;
 use jiff::Timestamp;
 use kube::Client;
@@ -15,7 +15,7 @@ use resources::rollout::ValidationOptions;
 use serde::Serialize;
 use serde_json::{Value, json};
 use simcluster::cluster::{Options, SimCluster};
-use tokio::sync::{Notify, watch};
+use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
 /// When every simulation begins.
@@ -37,21 +37,6 @@ pub struct Harness {
 
 impl Harness {
     /// A cluster made from `seed`, driven in the background. Must be called inside a runtime.
-    pub async fn start(seed: u64) -> Self {
-        Self::with(seed, |_| {}).await
-    }
-
-    /// The same, with Kruise's workloads and their controllers.
-    pub async fn with_kruise(seed: u64) -> Self {
-        Self::with(seed, |options| options.kruise = true).await
-    }
-
-    /// The same, with its options changed.
-    pub async fn with(seed: u64, change: impl FnOnce(&mut Options)) -> Self {
-        Self::starting_at(EPOCH.parse().expect("a timestamp"), seed, change).await
-    }
-
-    /// The same, with a clock that starts at `start`.
     pub async fn starting_at(
         start: Timestamp,
         seed: u64,
@@ -95,40 +80,8 @@ impl Harness {
         .expect("our resources are served after a minute");
     }
 
-    /// An operator on `router`, with an election of its own under `identity`.
-    pub fn operator(
-        &self,
-        router: Router,
-        identity: &str,
-        settings: ControllerSettings,
-    ) -> Operator {
-        self.operator_with(router, identity, settings, |_| {})
-    }
-
-    /// The same, connected to systems outside the cluster.
-    pub fn operator_integrated(
-        &self,
-        router: Router,
-        identity: &str,
-        settings: ControllerSettings,
-        integrations: Integrations,
-    ) -> Operator {
-        self.start_operator(router, identity, settings, integrations, |_| {})
-    }
-
-    /// The same, with background tasks that `prepare` adds.
-    pub fn operator_with(
-        &self,
-        router: Router,
-        identity: &str,
-        settings: ControllerSettings,
-        prepare: impl FnOnce(&mut Controller),
-    ) -> Operator {
-        self.start_operator(router, identity, settings, Integrations::default(), prepare)
-    }
-
     /// An operator without an election, whose Lease would be most of the work in a long pause.
-    pub(crate) fn operator_under(
+    pub fn operator_under(
         &self,
         leadership: watch::Receiver<Leadership>,
         settings: ControllerSettings,
@@ -136,9 +89,8 @@ impl Harness {
         let (identity, seed) = (settings.identity.clone(), settings.seed);
         let wiring = self.wiring(settings, Integrations::default());
         let controller = wiring.controller(self.client(), leadership, identity, seed);
-        let stop = Arc::new(Notify::new());
-        let task = tokio::spawn(controller.run(Arc::clone(&stop).notified_owned()));
-        Operator { task, stop, admission: wiring.webhook() }
+        let task = tokio::spawn(controller.run(std::future::pending()));
+        Operator { task, admission: wiring.webhook() }
     }
 
     /// Whether the cluster's controllers have crashed.
@@ -146,61 +98,26 @@ impl Harness {
         self.driver.is_finished()
     }
 
-    fn wiring(&self, settings: ControllerSettings, integrations: Integrations) -> Wiring {
+    /// What an operator on this clock is built from.
+    pub fn wiring(&self, settings: ControllerSettings, integrations: Integrations) -> Wiring {
         Wiring::new(self.clock.clone(), settings, ValidationOptions::default(), integrations)
-    }
-
-    fn start_operator(
-        &self,
-        router: Router,
-        identity: &str,
-        settings: ControllerSettings,
-        integrations: Integrations,
-        prepare: impl FnOnce(&mut Controller),
-    ) -> Operator {
-        let seed = settings.seed;
-        let client = Client::new(router, "default");
-        let durations = Durations::default();
-        let (elector, leadership) = Elector::new(
-            client.clone(),
-            self.clock.clone(),
-            identity,
-            "kube-system",
-            durations,
-            seed,
-        );
-        let wiring = self.wiring(settings, integrations);
-        let admission = wiring.webhook();
-        let mut controller = wiring.controller(client, leadership, identity.to_owned(), seed);
-        prepare(&mut controller);
-        let stop = Arc::new(Notify::new());
-        let stopped = Arc::clone(&stop);
-        let task = tokio::spawn(async move {
-            let ended = Arc::new(Notify::new());
-            let release = Arc::clone(&ended);
-            let election = elector.run(async move { release.notified().await }).fuse();
-            let mut election = std::pin::pin!(election);
-            let run = controller.run(async move { stopped.notified().await });
-            let out = tokio::select! {
-                biased;
-                out = run => out,
-                () = &mut election => Err(LeaseLost),
-            };
-            if out.is_ok() {
-                ended.notify_one();
-                election.await;
-            }
-            out
-        });
-        Operator { task, stop, admission }
     }
 
     /// Lets an operator's admission service review what clients write, and convert what they read, in
     /// process.
     pub async fn admit_by(&self, admission: Webhook) {
+        self.admit_by_current(move || Some(admission.clone())).await;
+    }
+
+    /// The same, for a service that may change or be away.
+    pub async fn admit_by_current(
+        &self,
+        current: impl Fn() -> Option<Webhook> + Send + Sync + 'static,
+    ) {
         self.cluster.register_webhook_service(Arc::new(move |call| {
             let path = call.url.as_deref().and_then(|url| url.strip_prefix(WEBHOOK_URL));
-            let answer = admission.answer(path.unwrap_or(&call.path), &(&call.review).into());
+            let answer = current()
+                .and_then(|it| it.answer(path.unwrap_or(&call.path), &(&call.review).into()));
             let answer = answer.map(Into::into).ok_or_else(|| "nothing is served there".to_owned());
             async move { answer }.boxed()
         }));
@@ -224,24 +141,11 @@ impl Drop for Harness {
 /// A running operator.
 pub struct Operator {
     task: JoinHandle<Result<(), LeaseLost>>,
-    stop: Arc<Notify>,
     /// Its admission service.
     pub admission: Webhook,
 }
 
 impl Operator {
-    /// Kills it where it stands, as signal 9 does.
-    pub async fn kill(self) {
-        self.task.abort();
-        let _ = self.task.await;
-    }
-
-    /// Asks it to stop, and waits until it has.
-    pub async fn stop(self) -> Result<(), LeaseLost> {
-        self.stop.notify_one();
-        self.task.await.unwrap_or(Err(LeaseLost))
-    }
-
     /// Whether it has ended by itself: it lost its lease.
     pub fn has_ended(&self) -> bool {
         self.task.is_finished()

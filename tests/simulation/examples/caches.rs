@@ -17,9 +17,9 @@ use controller::ControllerSettings;
 use futures::future::join_all;
 use kube::Client;
 use simcluster::json::json;
-use simulation::harness::{Harness, in_virtual_time, send, wait_for};
 use simulation::statefulset_rollout::script::{self, Start};
 use simulation::statefulset_rollout::snapshot::Snapshot;
+use simulation::{Harness, in_virtual_time, send, wait_for};
 
 const ROLLOUTS: &str = "/apis/bedrock.operator.slack.com/v1/namespaces/default/statefulsetrollouts";
 const BUDGETS: &str = "/apis/policy/v1/namespaces/default/poddisruptionbudgets";

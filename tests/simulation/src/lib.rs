@@ -1,17 +1,20 @@
 //! The whole operator on the embedded cluster, in virtual time, with seeded faults.
 //!
-//! [`harness`] starts cluster and operator; [`recorder`] records every operator request and has each write
+//! [`Harness`] starts cluster and operator; [`recorder`] records every operator request and has each write
 //! checked; [`pods`] has the shared checks; [`testbed`] runs user actions, faults, crashes and restores. [`statefulset_rollout`] and
 //! [`rollout`] each have four parts: stored state (`snapshot`), seeded user actions (`script`), invariants for
 //! writes (`writes`), and the run that combines them (`run`). [`order`] runs both resources with zones
-//! and a leader, [`checks`] with a Prometheus, and [`traffic`] with Services and routes.
+//! and a leader, [`checks`] with a Prometheus, and [`traffic`] with Services and routes. `runner` lets time pass in all five.
 
+mod harness;
 pub mod services;
 pub mod recorder;
 pub mod pods;
 mod stable;
 mod backup;
 mod seeds;
+mod order_ledger;
+mod runner;
 pub mod testbed;
 pub mod statefulset_rollout;
 pub mod rollout;
@@ -19,7 +22,8 @@ pub mod order;
 pub mod checks;
 pub mod traffic;
 
-pub use rehearsal::harness::{self, Harness, Operator, in_virtual_time, send, wait_for};
+pub use harness::{Harness, Operator};
+pub use rehearsal::harness::{in_virtual_time, send, wait_for};
 pub use seeds::seeds;
 pub use testbed::{FaultMode, Report};
 

@@ -1,10 +1,8 @@
-//! What Pods and their budget say in the cluster's store, and the check of an eviction that both simulations share.
+//! What Pods and their budget say in the cluster's store.
 
 use simcluster::behaviour::View;
 use simcluster::json::Value;
-use simcluster::object::{Collection, Key, Object};
-
-use crate::recorder::RequestRecorder;
+use simcluster::object::{Collection, Key, Object, PODS, STATEFULSETS};
 
 /// The namespace that simulations run in.
 pub const NAMESPACE: &str = "default";
@@ -22,6 +20,13 @@ pub const STATEFULSET_ROLLOUTS: Collection =
 pub fn rollout(view: &impl View) -> Option<&Object> {
     let mut collections = [ROLLOUTS, STATEFULSET_ROLLOUTS].into_iter();
     collections.find_map(|it| view.get(&Key::new(it, NAMESPACE, NAME)))
+}
+
+/// The Pods of the run's StatefulSet.
+pub(crate) fn of_statefulset(view: &impl View) -> Vec<Object> {
+    let set = view.get(&Key::new(STATEFULSETS, NAMESPACE, NAME));
+    let uid = set.and_then(|set| set["metadata"]["uid"].as_str()).unwrap_or("none");
+    view.controlled_by(&PODS, uid).cloned().collect()
 }
 
 /// Ready and not terminating.
@@ -78,20 +83,7 @@ pub fn removed_pod<'a>(method: &str, path: &[&'a str]) -> Option<&'a str> {
     }
 }
 
-/// Notes that a Pod was taken away by the operator. What promises that broke, or `None` where it was going
-/// already.
-pub fn evicted(
-    recorder: &RequestRecorder,
-    victim: Option<&Value>,
-    name: &str,
-    (healthy, desired): (u32, Option<u32>),
-) -> Option<Vec<String>> {
-    let victim = victim.filter(|pod| is_live(pod))?;
-    let uid = victim["metadata"]["uid"].to_string();
-    *recorder.recording().evicted.entry(uid).or_default() += 1;
-    let short = desired.filter(|desired| is_ready(victim) && healthy < *desired);
-    let broken = short.map(|desired| {
-        format!("budget: {healthy} healthy after evicting {name}, {desired} wanted")
-    });
-    Some(broken.into_iter().collect())
+/// The image of a Pod's spec.
+pub fn image(spec: &Value) -> &str {
+    spec["containers"][0]["image"].as_str().unwrap_or_default()
 }

@@ -11,10 +11,11 @@ use axum::response::Response;
 use cluster::Clock;
 use http::HeaderValue;
 use jiff::{SignedDuration, Timestamp};
+use simcluster::json::Value;
 use simcluster::server::Server;
 
-use crate::order::Ledger;
-use crate::pods::rollout;
+use crate::order_ledger::Ledger;
+use crate::pods::{is_live, is_ready, rollout};
 use crate::stable::ReadyRevisions;
 
 /// How long the operator's caches may miss that somebody else removed a Pod.
@@ -93,6 +94,24 @@ impl RequestRecorder {
     /// Notes that somebody other than the operator removed a Pod.
     pub fn note_disruption(&self) {
         self.recording().disrupted_at = Some(self.clock.now());
+    }
+
+    /// Notes that a Pod was taken away by the operator. What promises that broke, or `None` where it was going
+    /// already.
+    pub fn note_eviction(
+        &self,
+        victim: Option<&Value>,
+        name: &str,
+        (healthy, desired): (u32, Option<u32>),
+    ) -> Option<Vec<String>> {
+        let victim = victim.filter(|pod| is_live(pod))?;
+        let uid = victim["metadata"]["uid"].to_string();
+        *self.recording().evicted.entry(uid).or_default() += 1;
+        let short = desired.filter(|desired| is_ready(victim) && healthy < *desired);
+        let broken = short.map(|desired| {
+            format!("budget: {healthy} healthy after evicting {name}, {desired} wanted")
+        });
+        Some(broken.into_iter().collect())
     }
 
     /// The recording so far.

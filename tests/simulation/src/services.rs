@@ -14,8 +14,7 @@ use slack::Workspace;
 use tokio::task::JoinHandle;
 
 use crate::Harness;
-use crate::pods::{NAME, is_ready};
-use crate::statefulset_rollout::snapshot::Snapshot;
+use crate::pods::{NAME, is_ready, of_statefulset};
 
 /// An operator's clients for `services`.
 pub fn integrations(services: &Services) -> Integrations {
@@ -52,7 +51,7 @@ pub fn spawn_registrar(harness: &Harness, services: &Services) -> JoinHandle<()>
             let mut events = events.into_body().ready_chunks(10_000);
             while events.next().await.is_some() {
                 tokio::time::sleep(Duration::from_millis(100)).await;
-                let pods = Snapshot::read(&server).pods;
+                let pods = of_statefulset(&*server.view());
                 let uid = |pod: &Value| pod["metadata"]["uid"].as_str().expect("a UID").to_owned();
                 consul.register(NAME, pods.iter().map(|pod| (uid(pod), is_ready(pod))));
             }

@@ -1,7 +1,7 @@
 //! The setup of one run: a cluster, one or two operators, faults, crashes, and a request recorder.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use axum::extract::Request;
@@ -9,10 +9,14 @@ use axum::middleware::{Next, from_fn};
 use controller::ControllerSettings;
 use controller::admission::Webhook;
 use fakeservices::Services;
+use rehearsal::harness::{APPLY, send};
+use simcluster::behaviour::View;
 use simcluster::fault::{FaultPlan, Faults, Rates, When};
 use simcluster::json::{Value, json};
+use simcluster::object::{Object, PODS};
 
-use crate::harness::{APPLY, Harness, Operator, send};
+use crate::harness::{Harness, Operator};
+use crate::pods::{self, NAMESPACE};
 use crate::recorder::{RequestRecorder, WriteCheck};
 use crate::services::integrations;
 
@@ -79,6 +83,8 @@ pub struct Testbed {
     operator: Option<Operator>,
     standby: Option<Operator>,
     starts: u32,
+    /// The admission service that answers the webhooks now, if any.
+    webhook: Arc<Mutex<Option<Webhook>>>,
 }
 
 impl Testbed {
@@ -110,6 +116,7 @@ impl Testbed {
             operator: None,
             standby: None,
             starts: 0,
+            webhook: Arc::default(),
         }
     }
 
@@ -245,6 +252,33 @@ impl Testbed {
     /// The admission service of the running operator.
     pub fn admission(&self) -> Option<Webhook> {
         self.operator.as_ref().map(|operator| operator.admission.clone())
+    }
+
+    /// Registers the webhooks. Nobody answers them before [`Self::serve_webhook`].
+    pub async fn register_webhooks(&self) {
+        let webhook = Arc::clone(&self.webhook);
+        let current = move || webhook.lock().expect("no holder panics").clone();
+        self.harness.admit_by_current(current).await;
+    }
+
+    /// Lets the running operator answer the webhooks, or nobody.
+    pub fn serve_webhook(&self, serves: bool) {
+        *self.webhook.lock().expect("no holder panics") = self.admission().filter(|_| serves);
+    }
+
+    /// The Rollout or StatefulsetRollout as it is stored, or null.
+    pub fn rollout(&self) -> Object {
+        pods::rollout(&*self.recorder.server.view()).cloned().unwrap_or_default()
+    }
+
+    /// All Pods of the namespace.
+    pub fn pods(&self) -> Vec<Object> {
+        self.recorder.server.view().list(&PODS, Some(NAMESPACE)).cloned().collect()
+    }
+
+    /// Notes a broken promise, with the time and the rollout's status.
+    pub(crate) fn fail(&mut self, what: &str) {
+        self.broken.push(format!("{} {what}: {}", self.recorder.now(), self.rollout()["status"]));
     }
 
     /// How many operators were started: another number means another admission service.

@@ -4,14 +4,16 @@ use std::time::Duration;
 
 use axum::extract::Request;
 use axum::middleware::{Next, from_fn};
+use cluster::Leadership;
 use controller::ControllerSettings;
 use http::{HeaderValue, Method, header};
 use jiff::SignedDuration;
 use kube::Client;
-use rehearsal::harness::{Harness, Operator, in_virtual_time, send};
+use rehearsal::harness::{EPOCH, Harness, Operator, in_virtual_time, send};
 use rehearsal::report::{EventKind, Outcome, Release};
 use rehearsal::{Options, Rehearsal, Report};
 use serde_json::{Value, json};
+use tokio::sync::watch;
 use verbs::Session;
 
 use crate::fixtures::*;
@@ -21,19 +23,22 @@ const RBAC: &str = "rbac.authorization.k8s.io/v1";
 struct Live {
     harness: Harness,
     _operator: Operator,
+    _leadership: watch::Sender<Leadership>,
 }
 
 impl Live {
     /// Its Pods start in 30 s.
     async fn with(objects: &[Value]) -> Self {
-        let harness = Harness::with(1, |it| {
+        let harness = Harness::starting_at(EPOCH.parse().expect("a timestamp"), 1, |it| {
             it.start_up = SignedDuration::from_secs(30);
             it.kruise = objects.iter().any(|it| it["kind"] == "CloneSet");
         })
         .await;
-        let operator = harness.operator(harness.router(), "live", ControllerSettings::default());
+        let leadership = watch::Sender::new(Leadership::ALONE);
+        let operator =
+            harness.operator_under(leadership.subscribe(), ControllerSettings::default());
         harness.admit_by(operator.admission.clone()).await;
-        let live = Self { harness, _operator: operator };
+        let live = Self { harness, _operator: operator, _leadership: leadership };
         let role = json!({
             "apiVersion": RBAC, "kind": "Role", "metadata": {"name": "reader"},
             "rules": [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["get", "list"]}],

@@ -6,8 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use fakeservices::{FakePrometheus, Sample};
 use simcluster::object::Object;
 
-use crate::pods::is_ready;
-use crate::rollout::snapshot::image;
+use crate::pods::{image, is_ready};
 
 /// Shared with the fake's metrics.
 #[derive(Clone, Default)]

@@ -1,35 +1,26 @@
 //! Runs one script, and judges the Pods and the status twice a second.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::Arc;
 use std::time::Duration;
 
 use fakeservices::Service;
-use simcluster::behaviour::View;
 use simcluster::json::{Value, json};
-use simcluster::object::{Object, PODS};
-use simcluster::server::Server;
+use simcluster::object::Object;
 use tokio::time::Instant;
 
 use super::fleet::Fleet;
 use super::script::{Mishap, PERCENTS, Release, Script, Version, WATCHED_SECONDS};
-use crate::pods::{self, NAME, NAMESPACE, count, is_live, is_ready};
-use crate::rollout::run::{WebhookSlot, register_webhooks};
-use crate::rollout::snapshot::image;
+use crate::pods::{NAME, count, image, is_live, is_ready};
+use crate::runner::Runner;
 use crate::statefulset_rollout;
 use crate::testbed::{FaultMode, Report, Testbed};
 
-const TICK: Duration = Duration::from_millis(500);
-/// Longer than any release with all of its outages.
-const PATIENCE: Duration = Duration::from_secs(1800);
 /// A Pod's times are cut to seconds, and it is seen up to a tick late.
 const SLACK_SECONDS: i64 = 2;
 
 struct Run<'a> {
     script: &'a Script,
     testbed: Testbed,
-    server: Arc<Server>,
-    webhook: WebhookSlot,
     fleet: Fleet,
     mishaps: VecDeque<(Instant, Mishap)>,
     /// The image of the last release that passed.
@@ -57,8 +48,6 @@ pub async fn run_script(seed: u64, script: &Script, faults: &FaultMode) -> Repor
     let testbed = Testbed::new(seed, kruise, faults, |_, _, _| None).await;
     let mut run = Run {
         script,
-        server: Arc::clone(&testbed.recorder.server),
-        webhook: WebhookSlot::default(),
         fleet: Fleet::serve(&testbed.services.prometheus),
         testbed,
         mishaps: VecDeque::new(),
@@ -70,7 +59,7 @@ pub async fn run_script(seed: u64, script: &Script, faults: &FaultMode) -> Repor
     for (collection, object) in script.objects(&run.stable) {
         run.testbed.send_as_user("POST", &collection, object).await;
     }
-    register_webhooks(&run.testbed.harness, &run.webhook).await;
+    run.testbed.register_webhooks().await;
     run.until("the first version comes up", Run::is_at_rest).await;
     for (number, release) in (2..).zip(&script.releases) {
         if run.testbed.broken.is_empty() {
@@ -84,6 +73,34 @@ pub async fn run_script(seed: u64, script: &Script, faults: &FaultMode) -> Repor
         run.testbed.expect_idle().await;
     }
     run.testbed.report(began, run.stable)
+}
+
+impl Runner for Run<'_> {
+    const TICK: Duration = Duration::from_millis(500);
+    const PATIENCE: Duration = Duration::from_secs(1800);
+
+    fn testbed(&mut self) -> &mut Testbed {
+        &mut self.testbed
+    }
+
+    async fn tick(&mut self, span: Duration) {
+        while let Some((_, mishap)) = self.mishaps.pop_front_if(|(at, _)| *at <= Instant::now()) {
+            self.inject(mishap).await;
+        }
+        self.testbed.serve_webhook(true);
+        self.testbed.advance(span).await;
+        let (pods, now) = (self.testbed.pods(), self.testbed.recorder.now());
+        self.fleet.truth().scrape(&pods, now.as_second());
+        if let Some(mut watched) = self.watched.take() {
+            let broken =
+                [self.check_passes(&mut watched, &pods), self.check_verdicts(&mut watched)];
+            self.testbed
+                .broken
+                .extend(broken.into_iter().flatten().map(|it| format!("{now} {it}")));
+            self.go_on(watched.reached.len()).await;
+            self.watched = Some(watched);
+        }
+    }
 }
 
 impl Run<'_> {
@@ -116,20 +133,19 @@ impl Run<'_> {
         self.until("the release ends", Self::is_at_rest).await;
         self.watched = None;
         self.mishaps.clear();
-        self.befall(Mishap::Prometheus(None)).await;
+        self.inject(Mishap::Prometheus(None)).await;
     }
 
     /// A failure outlasts a restart, a recovery and its annotation. The way back needs no Prometheus.
     async fn hold(&mut self) {
         self.fleet.truth().recovered = true;
         self.annotate(None).await;
-        self.befall(Mishap::Kill).await;
-        let end = Instant::now() + Duration::from_secs(120);
-        self.until("time passes", |_| Instant::now() >= end).await;
+        self.inject(Mishap::Kill).await;
+        self.pass(Duration::from_secs(120)).await;
         self.fleet.truth().recovered = false;
         self.watched = None;
         self.mishaps.clear();
-        self.befall(Mishap::Prometheus(Some(fakeservices::Outage::Away))).await;
+        self.inject(Mishap::Prometheus(Some(fakeservices::Outage::Away))).await;
         self.roll(&self.stable.clone()).await;
     }
 
@@ -157,49 +173,10 @@ impl Run<'_> {
     }
 
     async fn patch(&mut self, collection: &str, patch: &Value) {
-        let end = Instant::now() + PATIENCE;
-        while !self.testbed.try_send("PATCH", &format!("{collection}/{NAME}"), patch).await
-            && Instant::now() < end
-        {
-            self.tick().await;
-        }
+        self.send_patch(&format!("{collection}/{NAME}"), patch).await;
     }
 
-    async fn until(&mut self, what: &str, holds: impl Fn(&Self) -> bool) {
-        let end = Instant::now() + PATIENCE;
-        while self.testbed.broken.is_empty() {
-            self.tick().await;
-            if holds(self) {
-                return;
-            }
-            if Instant::now() >= end {
-                self.testbed
-                    .broken
-                    .push(format!("loss: never {what}: {}", self.rollout()["status"]));
-            }
-        }
-    }
-
-    async fn tick(&mut self) {
-        while let Some((_, mishap)) = self.mishaps.pop_front_if(|(at, _)| *at <= Instant::now()) {
-            self.befall(mishap).await;
-        }
-        *self.webhook.lock().expect("no holder panics") = self.testbed.admission();
-        self.testbed.advance(TICK).await;
-        let (pods, now) = (self.pods(), self.testbed.recorder.now());
-        self.fleet.truth().scrape(&pods, now.as_second());
-        if let Some(mut watched) = self.watched.take() {
-            let broken =
-                [self.check_passes(&mut watched, &pods), self.check_verdicts(&mut watched)];
-            self.testbed
-                .broken
-                .extend(broken.into_iter().flatten().map(|it| format!("{now} {it}")));
-            self.go_on(watched.reached.len()).await;
-            self.watched = Some(watched);
-        }
-    }
-
-    async fn befall(&mut self, mishap: Mishap) {
+    async fn inject(&mut self, mishap: Mishap) {
         match mishap {
             Mishap::Kill => self.testbed.restart_operator().await,
             Mishap::Prometheus(outage) => {
@@ -236,7 +213,7 @@ impl Run<'_> {
 
     /// No verdict is lost, and missing data fails nothing.
     fn check_verdicts(&self, watched: &mut Watched) -> Option<String> {
-        let check = self.rollout()["status"]["check"].clone();
+        let check = self.testbed.rollout()["status"]["check"].clone();
         watched.began |= check["state"] == "Looking";
         if !watched.began {
             return None;
@@ -257,7 +234,8 @@ impl Run<'_> {
 
     /// The user approves, or raises `percent`, once so many steps have been reached.
     async fn go_on(&mut self, reached: usize) {
-        let (rollout, path) = (self.rollout(), format!("{}/{NAME}", self.script.rollouts()));
+        let (rollout, path) =
+            (self.testbed.rollout(), format!("{}/{NAME}", self.script.rollouts()));
         let (status, check) = (&rollout["status"], &rollout["status"]["check"]);
         if self.script.kind.is_some() {
             let waits =
@@ -276,7 +254,7 @@ impl Run<'_> {
 
     /// Every Pod is ready at the stable image, and the status knows.
     fn is_at_rest(&self) -> bool {
-        let (rollout, pods) = (self.rollout(), self.pods());
+        let (rollout, pods) = (self.testbed.rollout(), self.testbed.pods());
         let status = &rollout["status"];
         let stable = |pod: &Object| is_ready(pod) && image(&pod["spec"]) == self.stable;
         let rolled_back = |it: &Value| it["reason"] == "RolledBack";
@@ -287,13 +265,5 @@ impl Run<'_> {
             && (status["phase"] == "Healthy"
                 || status["phase"] == "RolloutDone"
                 || (status["phase"] == "RolloutFailed" && conditions.any(rolled_back)))
-    }
-
-    fn rollout(&self) -> Object {
-        pods::rollout(&*self.server.view()).cloned().unwrap_or_default()
-    }
-
-    fn pods(&self) -> Vec<Object> {
-        self.server.view().list(&PODS, Some(NAMESPACE)).cloned().collect()
     }
 }

@@ -10,11 +10,11 @@ use simcluster::object::{self, Key, Object};
 use simcluster::server::Server;
 use tokio::time::Instant;
 
-use super::ledger::{self, Ledger, ROLE, ZONE, leads, name};
 use super::script::{Script, Step};
-use crate::pods::{self, NAME, NAMESPACE, is_ready, removed_pod};
+use crate::order_ledger::{self as ledger, Ledger, ROLE, ZONE, leads, name};
+use crate::pods::{self, NAME, NAMESPACE, image, is_ready, removed_pod};
 use crate::recorder::{AfterWrite, CACHE_LAG, RequestRecorder};
-use crate::rollout::snapshot::image;
+use crate::runner::Runner;
 use crate::testbed::{FaultMode, Report, Testbed};
 use crate::{rollout, statefulset_rollout};
 
@@ -28,8 +28,6 @@ pub(super) const NODES: u32 = 6;
 const WATCH_LAG: SignedDuration = SignedDuration::from_millis(10);
 /// As on a real server, and long enough for the lead to move between two evictions.
 const EVICTION_TIME: Duration = Duration::from_millis(35);
-/// Shorter than any Pod takes to start.
-const TICK: Duration = Duration::from_millis(250);
 
 struct Run<'a> {
     script: &'a Script,
@@ -89,6 +87,30 @@ fn check_write(recorder: &RequestRecorder, method: &str, path: &str) -> Option<A
         }
         broken
     }))
+}
+
+impl Runner for Run<'_> {
+    /// Shorter than any Pod takes to start.
+    const TICK: Duration = Duration::from_millis(250);
+    const PATIENCE: Duration = Duration::from_secs(900);
+
+    fn testbed(&mut self) -> &mut Testbed {
+        &mut self.testbed
+    }
+
+    /// Sick Pods recover, and a database without a leader elects one.
+    async fn tick(&mut self, span: Duration) {
+        self.testbed.advance(span).await;
+        while let Some(index) = self.sick.iter().position(|(_, end)| *end <= Instant::now()) {
+            let (pod, _) = self.sick.swap_remove(index);
+            self.set_ready(&pod, "True").await;
+        }
+        if !ledger::pods(&self.server).iter().any(|pod| leads(pod) && is_ready(pod)) {
+            let number = self.rng.usize(..);
+            self.lead(self.ready_pod(number)).await;
+        }
+        self.check();
+    }
 }
 
 impl Run<'_> {
@@ -161,23 +183,6 @@ impl Run<'_> {
             if !self.testbed.broken.iter().any(|known| known.ends_with(&message)) {
                 self.testbed.broken.push(format!("{now} {message}"));
             }
-        }
-    }
-
-    /// Lets time pass. Sick Pods recover, and a database without a leader elects one.
-    async fn advance(&mut self, span: Duration) {
-        let end = Instant::now() + span;
-        while Instant::now() < end {
-            self.testbed.advance(TICK.min(end - Instant::now())).await;
-            while let Some(index) = self.sick.iter().position(|(_, end)| *end <= Instant::now()) {
-                let (pod, _) = self.sick.swap_remove(index);
-                self.set_ready(&pod, "True").await;
-            }
-            if !ledger::pods(&self.server).iter().any(|pod| leads(pod) && is_ready(pod)) {
-                let number = self.rng.usize(..);
-                self.lead(self.ready_pod(number)).await;
-            }
-            self.check();
         }
     }
 
@@ -260,24 +265,21 @@ impl Run<'_> {
                 (format!("{STATEFULSET_ROLLOUTS}/{NAME}"), json!({"spec": {"percent": 100}}));
             self.testbed.send_as_user("PATCH", &path, all).await;
         }
-        let mut status = Value::Null;
-        for _ in 0..900 {
-            self.advance(Duration::from_secs(1)).await;
-            let rollout = pods::rollout(&*self.server.view()).cloned().unwrap_or_default();
-            status = rollout["status"].clone();
-            let pods = ledger::pods(&self.server);
-            let good = pods.iter().filter(|pod| is_ready(pod) && image(&pod["spec"]) == self.image);
-            if pods::count(good) == self.script.replicas
-                && status["observedGeneration"] == rollout["metadata"]["generation"]
-                && (status["phase"] == "Healthy" || status["phase"] == "RolloutDone")
-            {
-                self.stable.clone_from(&self.image);
-                return;
-            }
+        self.advance(Duration::from_secs(1)).await;
+        if self.within(Self::PATIENCE, Self::is_done).await {
+            self.stable.clone_from(&self.image);
+        } else {
+            self.testbed.fail(&format!("loss: {} does not come to its end", self.image));
         }
-        self.testbed
-            .broken
-            .push(format!("loss: {} does not come to its end: {status}", self.image));
+    }
+
+    fn is_done(&self) -> bool {
+        let (rollout, pods) = (self.testbed.rollout(), ledger::pods(&self.server));
+        let status = &rollout["status"];
+        let good = pods.iter().filter(|pod| is_ready(pod) && image(&pod["spec"]) == self.image);
+        pods::count(good) == self.script.replicas
+            && status["observedGeneration"] == rollout["metadata"]["generation"]
+            && (status["phase"] == "Healthy" || status["phase"] == "RolloutDone")
     }
 
     async fn expect_rest(&mut self) {

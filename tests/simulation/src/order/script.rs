@@ -1,8 +1,8 @@
-//! What a user does, and what befalls the Pods, in one simulation. Drawn from its seed.
+//! What a user does, and what happens to the Pods, in one simulation. Drawn from its seed.
 
 use simcluster::json::{Value, json};
 
-use super::ledger::{Promises, ROLE, ZONE};
+use crate::order_ledger::{Promises, ROLE, ZONE};
 use crate::rollout::kind::{Kind, NATIVE};
 use crate::{rollout, statefulset_rollout};
 

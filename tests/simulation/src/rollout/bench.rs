@@ -11,8 +11,8 @@ use simcluster::json::{Value, json};
 use super::kind::Kind;
 use super::script::{self, Start};
 use super::snapshot::Snapshot;
-use crate::harness::{Harness, send, wait_for};
 use crate::recorder::RequestRecorder;
+use crate::{Harness, send, wait_for};
 
 const ROLLOUTS: &str = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/rollouts";
 const BUDGETS: &str = "/apis/policy/v1/namespaces/default/poddisruptionbudgets";
@@ -39,11 +39,7 @@ pub async fn release(kind: &'static Kind, pods: u32, start_up: i64) -> Vec<Batch
     let recorder = RequestRecorder::new(Arc::clone(&server), harness.clock.clone(), None);
     let operator =
         harness.operator(recorder.wrap(harness.router()), "bench", ControllerSettings::default());
-    super::run::register_webhooks(
-        &harness,
-        &Arc::new(std::sync::Mutex::new(Some(operator.admission.clone()))),
-    )
-    .await;
+    harness.admit_by(operator.admission.clone()).await;
     let client = harness.client();
     let rolling = match kind.name {
         "Deployment" => json!({"maxSurge": "25%", "maxUnavailable": "25%"}),

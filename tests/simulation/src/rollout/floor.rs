@@ -4,7 +4,8 @@
 
 use super::kind::HeldBy;
 use super::script::Start;
-use super::snapshot::{Snapshot, image, size};
+use super::snapshot::{Snapshot, size};
+use crate::pods::image;
 
 /// Whether the Deployment was at or above its floor a second ago.
 #[derive(Default)]

@@ -6,8 +6,8 @@ use engine::quantity::IntOrPercent;
 
 use super::kind::HeldBy;
 use super::script::is_bad;
-use super::snapshot::{Snapshot, image, size};
-use crate::pods::{is_live, number};
+use super::snapshot::{Snapshot, size};
+use crate::pods::{image, is_live, number};
 
 /// The sizes of the steps that the current BatchRelease has been allowed so far.
 #[derive(Default)]

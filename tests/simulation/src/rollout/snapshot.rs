@@ -9,7 +9,7 @@ use simcluster::server::Server;
 
 use super::kind::{HeldBy, Kind, NATIVE};
 use crate::pods::{
-    self, NAME, NAMESPACE, RELEASES, ROLLOUTS, count, is_live, is_ready, number, ordinal,
+    self, NAME, NAMESPACE, RELEASES, ROLLOUTS, count, image, is_live, is_ready, number, ordinal,
 };
 
 /// A snapshot of one Rollout and what belongs to it; it is looked at often, and shares the store's objects.
@@ -276,9 +276,4 @@ pub fn size(value: &Value) -> IntOrPercent {
         Some(percent) => IntOrPercent::Percent(percent),
         None => IntOrPercent::Int(number(value)),
     }
-}
-
-/// The image of a Pod's spec.
-pub fn image(spec: &Value) -> &str {
-    spec["containers"][0]["image"].as_str().unwrap_or_default()
 }

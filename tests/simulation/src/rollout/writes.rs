@@ -4,7 +4,7 @@ use simcluster::json::Value;
 
 use super::kind::HeldBy;
 use super::snapshot::{Snapshot, size};
-use crate::pods::{evicted, removed_pod};
+use crate::pods::removed_pod;
 use crate::recorder::{AfterWrite, RequestRecorder};
 
 /// Takes a snapshot before a write, and returns the check to run after it.
@@ -52,7 +52,7 @@ fn violations(
     let what = match write {
         Write::Evict(name) => {
             let counts = (after.healthy(), after.desired_healthy());
-            let Some(short) = evicted(recorder, before.pod(name), name, counts) else {
+            let Some(short) = recorder.note_eviction(before.pod(name), name, counts) else {
                 return broken;
             };
             broken.extend(short);

@@ -10,9 +10,9 @@ use simcluster::json::{Value, json};
 
 use super::script::{self, Start};
 use super::snapshot::Snapshot;
-use crate::harness::{Harness, send, wait_for};
 use crate::recorder::RequestRecorder;
 use crate::services::{connect, integrations, spawn_registrar};
+use crate::{Harness, send, wait_for};
 
 const ROLLOUTS: &str = "/apis/bedrock.operator.slack.com/v1/namespaces/default/statefulsetrollouts";
 const BUDGETS: &str = "/apis/policy/v1/namespaces/default/poddisruptionbudgets";

@@ -12,6 +12,7 @@ use super::script::{self, Script, Step};
 use super::snapshot::Snapshot;
 use super::writes::check_write;
 use crate::pods::is_ready;
+use crate::runner::Runner;
 use crate::services;
 use crate::testbed::{FaultMode, Report, Testbed};
 
@@ -56,6 +57,19 @@ pub async fn run_script(seed: u64, script: &Script, fault_mode: FaultMode) -> Re
     run.testbed.report(began, end)
 }
 
+impl Runner for Run {
+    const TICK: Duration = Duration::from_secs(1);
+    const PATIENCE: Duration = Duration::from_secs(3600);
+
+    fn testbed(&mut self) -> &mut Testbed {
+        &mut self.testbed
+    }
+
+    async fn tick(&mut self, span: Duration) {
+        self.testbed.advance(span).await;
+    }
+}
+
 impl Run {
     async fn act(&mut self, script: &Script) {
         let mut rollout = script::rollout(&script.start, "app:v1");
@@ -72,7 +86,7 @@ impl Run {
         if let Some(limit) = &script.start.budget {
             self.testbed.send_as_user("POST", BUDGETS, script::budget(limit)).await;
         }
-        self.until_done(Duration::from_secs(400)).await;
+        self.within(Duration::from_secs(400), Self::is_done).await;
         for step in &script.steps {
             self.step(step, script).await;
         }
@@ -190,19 +204,12 @@ impl Run {
         self.testbed.broken.extend(refusal);
     }
 
-    fn snapshot(&self) -> Snapshot {
-        Snapshot::read(self.testbed.harness.cluster.server())
+    fn is_done(&self) -> bool {
+        Snapshot::rollout(self.testbed.harness.cluster.server()).is_done()
     }
 
-    async fn until_done(&mut self, limit: Duration) -> bool {
-        let end = tokio::time::Instant::now() + limit;
-        while tokio::time::Instant::now() < end {
-            if Snapshot::rollout(self.testbed.harness.cluster.server()).is_done() {
-                return true;
-            }
-            self.testbed.advance(Duration::from_secs(1)).await;
-        }
-        false
+    fn snapshot(&self) -> Snapshot {
+        Snapshot::read(self.testbed.harness.cluster.server())
     }
 
     /// Stops the faults and removes every obstacle. The rollout must then finish, and the operator must
@@ -214,7 +221,7 @@ impl Run {
         last["spec"]["pauseRequested"] = json!(false);
         last["spec"]["rolloutIdentity"] = json!("last");
         self.testbed.send_as_user("PATCH", ROLLOUT, last).await;
-        if !self.until_done(Duration::from_secs(3600)).await {
+        if !self.within(Self::PATIENCE, Self::is_done).await {
             let status =
                 serde_json::to_string(&self.snapshot().rollout["status"]).unwrap_or_default();
             self.testbed

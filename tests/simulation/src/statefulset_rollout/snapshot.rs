@@ -2,7 +2,7 @@
 
 use simcluster::behaviour::View;
 use simcluster::json::Value;
-use simcluster::object::{BUDGETS, Collection, Key, Object, PODS, STATEFULSETS};
+use simcluster::object::{BUDGETS, Collection, Key, Object, STATEFULSETS};
 use simcluster::server::Server;
 
 use crate::pods::{
@@ -30,13 +30,11 @@ impl Snapshot {
             let key = Key::new(collection, NAMESPACE, NAME);
             view.get(&key).cloned().unwrap_or_default()
         };
-        let set = get(STATEFULSETS);
-        let uid = set["metadata"]["uid"].as_str().unwrap_or("none").to_owned();
         Self {
             rollout: get(STATEFULSET_ROLLOUTS),
-            pods: view.controlled_by(&PODS, &uid).cloned().collect(),
+            pods: crate::pods::of_statefulset(&*view),
             budget: get(BUDGETS),
-            set,
+            set: get(STATEFULSETS),
         }
     }
 

@@ -2,7 +2,7 @@
 
 use super::outages;
 use super::snapshot::Snapshot;
-use crate::pods::{NAME, evicted, removed_pod};
+use crate::pods::{NAME, removed_pod};
 use crate::recorder::{AfterWrite, RequestRecorder};
 
 /// Takes a snapshot before a write, and returns the check to run after it.
@@ -24,7 +24,7 @@ fn violations(
     match write {
         Write::Evict(name) => {
             let counts = (after.healthy(), after.desired_healthy());
-            let Some(short) = evicted(recorder, before.pod(name), name, counts) else {
+            let Some(short) = recorder.note_eviction(before.pod(name), name, counts) else {
                 return broken;
             };
             broken.extend(short);

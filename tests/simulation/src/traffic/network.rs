@@ -6,9 +6,8 @@ use simcluster::behaviour::View;
 use simcluster::json::Value;
 use simcluster::object::{Collection, Key, Object, PODS};
 
-use crate::pods::{NAME, NAMESPACE, count, is_ready, number};
+use crate::pods::{NAME, NAMESPACE, count, image, is_ready, number};
 use crate::recorder::{AfterWrite, RequestRecorder};
-use crate::rollout::snapshot::image;
 
 pub(super) const SERVICES: Collection = Collection::known("", "services");
 pub(super) const INGRESSES: Collection = Collection::known("networking.k8s.io", "ingresses");

@@ -6,8 +6,7 @@ use simcluster::object::{Object, PODS};
 
 use super::network::{MARKED, ORDINARY, ROUTES, SERVICES, backends, get, items, selects, text};
 use super::script::{GATE, ROUTE};
-use crate::pods::{NAME, NAMESPACE, is_live};
-use crate::rollout::snapshot::image;
+use crate::pods::{NAME, NAMESPACE, image, is_live};
 
 #[derive(Default)]
 pub(super) struct Proxy {

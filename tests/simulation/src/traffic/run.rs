@@ -7,7 +7,7 @@ use std::time::Duration;
 use simcluster::behaviour::View;
 use simcluster::gateway::http_route_definition;
 use simcluster::json::{Value, json};
-use simcluster::object::{DEPLOYMENTS, Object, PODS};
+use simcluster::object::DEPLOYMENTS;
 use simcluster::server::Server;
 use tokio::time::Instant;
 
@@ -17,18 +17,14 @@ use super::proxy::Proxy;
 use super::reaction::ReactionClock;
 use super::scene::{Revisions, Scene};
 use super::script::{FIRST_IMAGE, Script, Style};
-use crate::pods::{self, NAME, NAMESPACE, count, is_ready};
-use crate::rollout::run::{WebhookSlot, register_webhooks};
-use crate::rollout::snapshot::image;
+use crate::pods::{NAME, NAMESPACE, count, image, is_ready};
+use crate::runner::Runner;
 use crate::testbed::{FaultMode, Report, Testbed};
 
-const TICK: Duration = Duration::from_millis(500);
 /// For how many ticks a proxy may go on using routes that have changed.
 const PROXY_LAG: usize = 4;
 /// The last retry after a fault can be a minute away.
 pub(super) const REPAIR: Duration = Duration::from_secs(90);
-/// Longer than any release with all of its mishaps.
-pub(super) const PATIENCE: Duration = Duration::from_secs(1200);
 
 pub(super) struct Run {
     /// With the user's edits so far.
@@ -45,7 +41,6 @@ pub(super) struct Run {
     /// Since when the Rollout has waited for the user.
     pub(super) waits_since: Option<Instant>,
     server: Arc<Server>,
-    webhook: WebhookSlot,
     revisions: Revisions,
     last_scene: String,
     /// The Services that got requests at the last ticks; empty until the first Pods are up.
@@ -59,7 +54,6 @@ pub async fn run_script(seed: u64, script: &Script, faults: &FaultMode) -> Repor
     let mut run = Run {
         script: script.clone(),
         server: Arc::clone(&testbed.recorder.server),
-        webhook: WebhookSlot::default(),
         testbed,
         has_faults: !matches!(faults, FaultMode::None),
         image: FIRST_IMAGE.to_owned(),
@@ -79,7 +73,7 @@ pub async fn run_script(seed: u64, script: &Script, faults: &FaultMode) -> Repor
     for (collection, object) in script.objects() {
         run.testbed.send_as_user("POST", &collection, object).await;
     }
-    register_webhooks(&run.testbed.harness, &run.webhook).await;
+    run.testbed.register_webhooks().await;
     run.pass(Duration::from_secs(2)).await;
     run.apply().await;
     let users = run.user_objects();
@@ -89,7 +83,7 @@ pub async fn run_script(seed: u64, script: &Script, faults: &FaultMode) -> Repor
     for release in &script.releases {
         run.release(release).await;
         if run.testbed.broken.is_empty() && run.user_objects() != users {
-            run.fail(&format!("restore: {:?} is left of {users:?}", run.user_objects()));
+            run.testbed.fail(&format!("restore: {:?} is left of {users:?}", run.user_objects()));
         }
     }
     let (free, all) = (run.clock.now.as_secs(), began.elapsed().as_secs());
@@ -108,30 +102,18 @@ pub async fn run_script(seed: u64, script: &Script, faults: &FaultMode) -> Repor
     run.testbed.report(began, run.stable)
 }
 
-impl Run {
-    pub(super) async fn pass(&mut self, span: Duration) {
-        let end = Instant::now() + span;
-        self.until("time passes", |_| Instant::now() >= end).await;
+impl Runner for Run {
+    const TICK: Duration = Duration::from_millis(500);
+    const PATIENCE: Duration = Duration::from_secs(1200);
+
+    fn testbed(&mut self) -> &mut Testbed {
+        &mut self.testbed
     }
 
-    pub(super) async fn until(&mut self, what: &str, holds: impl Fn(&Self) -> bool) {
-        let end = Instant::now() + PATIENCE;
-        while self.testbed.broken.is_empty() {
-            self.tick().await;
-            self.attend().await;
-            if holds(self) {
-                return;
-            }
-            if Instant::now() >= end {
-                self.fail(&format!("loss: never {what}"));
-            }
-        }
-    }
-
-    pub(super) async fn tick(&mut self) {
-        *self.webhook.lock().expect("no holder panics") = self.testbed.admission();
-        self.testbed.advance(TICK).await;
-        self.clock.advance(&self.testbed, TICK);
+    async fn tick(&mut self, span: Duration) {
+        self.testbed.serve_webhook(true);
+        self.testbed.advance(span).await;
+        self.clock.advance(&self.testbed, span);
         if !self.recent.is_empty() {
             self.recent.push_front(used_services(&*self.server.view()));
             self.recent.truncate(PROXY_LAG);
@@ -143,6 +125,12 @@ impl Run {
         }
     }
 
+    async fn while_waiting(&mut self) {
+        self.attend().await;
+    }
+}
+
+impl Run {
     pub(super) fn judge(&mut self) {
         if self.recent.is_empty() || !self.testbed.broken.is_empty() {
             return;
@@ -159,7 +147,7 @@ impl Run {
             self.last_scene = line;
         }
         for broken in broken.into_iter().chain(self.check_requests()) {
-            self.fail(&broken);
+            self.testbed.fail(&broken);
         }
     }
 
@@ -178,19 +166,14 @@ impl Run {
         (self.testbed.recorder.is_undisturbed() && !lone).then(|| format!("empty: {empty}"))
     }
 
-    pub(super) fn fail(&mut self, what: &str) {
-        let (now, rollout) = (self.testbed.recorder.now(), self.rollout());
-        self.testbed.broken.push(format!("{now} {what}: {}", rollout["status"]));
-    }
-
     pub(super) fn is_updated(&self) -> bool {
-        let pods = self.pods();
+        let pods = self.testbed.pods();
         count(pods.iter()) == self.script.replicas
             && pods.iter().all(|pod| is_ready(pod) && image(&pod["spec"]) == self.image)
     }
 
     pub(super) fn is_at_rest(&self) -> bool {
-        let rollout = self.rollout();
+        let rollout = self.testbed.rollout();
         let status = &rollout["status"];
         let held = network::get(&*self.server.view(), self.script.kind.collection.clone(), NAME)
             .is_some_and(|it| {
@@ -207,13 +190,5 @@ impl Run {
         let network = network.map(|it| json!([it["metadata"]["annotations"], it["spec"]]));
         let deployments = view.list(&DEPLOYMENTS, Some(NAMESPACE));
         network.chain(deployments.map(|it| it["metadata"]["name"].clone())).collect()
-    }
-
-    pub(super) fn rollout(&self) -> Object {
-        pods::rollout(&*self.server.view()).cloned().unwrap_or_default()
-    }
-
-    pub(super) fn pods(&self) -> Vec<Object> {
-        self.server.view().list(&PODS, Some(NAMESPACE)).cloned().collect()
     }
 }

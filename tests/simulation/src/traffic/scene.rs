@@ -9,8 +9,7 @@ use simcluster::object::{Object, PODS};
 
 use super::network::{Destinations, MARKED, ORDINARY, backends, exact, items, text};
 use super::script::{Script, Step, Style, Traffic};
-use crate::pods::{self, NAMESPACE, count, is_ready, number};
-use crate::rollout::snapshot::image;
+use crate::pods::{self, NAMESPACE, count, image, is_ready, number};
 
 /// The image of each revision that the status has named.
 #[derive(Default)]

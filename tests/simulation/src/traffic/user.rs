@@ -1,4 +1,4 @@
-//! What the user does in a run, and what befalls the release.
+//! What the user does in a run, and what happens to the release.
 
 use std::time::Duration;
 
@@ -6,12 +6,12 @@ use simcluster::json::{Value, json};
 use tokio::time::Instant;
 
 use super::network::text;
-use super::run::{PATIENCE, REPAIR, Run};
+use super::run::{REPAIR, Run};
 use super::scene::reason;
 use super::script::{Cue, Mishap, Style, Traffic};
 use crate::order::ROLLOUTS;
-use crate::pods::{NAME, NAMESPACE, count, number};
-use crate::rollout::snapshot::image;
+use crate::pods::{NAME, NAMESPACE, count, image, number};
+use crate::runner::Runner;
 
 /// How long the user looks at a step before acting.
 const LOOK: Duration = Duration::from_secs(8);
@@ -24,7 +24,8 @@ impl Run {
             match *cue {
                 Cue::After(seconds) => self.pass(Duration::from_secs(seconds)).await,
                 Cue::Ending(seconds) => {
-                    let ends = |run: &Self| reason(&run.rollout(), "Progressing") == "Finalising";
+                    let ends =
+                        |run: &Self| reason(&run.testbed.rollout(), "Progressing") == "Finalising";
                     self.until("the steps end", |run| ends(run) || run.is_at_rest()).await;
                     self.pass(Duration::from_secs(seconds)).await;
                 }
@@ -34,7 +35,7 @@ impl Run {
                 }
             }
             if !self.is_at_rest() && self.testbed.broken.is_empty() {
-                self.befall(*mishap).await;
+                self.inject(*mishap).await;
             }
         }
         self.until("the release ends", Self::is_at_rest).await;
@@ -44,8 +45,8 @@ impl Run {
     /// After a look, approves a step that waits, and rolls back one that is blocked for lack of Pods.
     pub(super) async fn attend(&mut self) {
         let lacks = ["TooFewStablePods", "StableDown", "TooFewReplicas"];
-        let is_blocked =
-            lacks.contains(&reason(&self.rollout(), "Blocked")) || self.has_lost_its_surge();
+        let is_blocked = lacks.contains(&reason(&self.testbed.rollout(), "Blocked"))
+            || self.has_lost_its_surge();
         let step = self.paused_step().and_then(|it| self.script.steps.get(it as usize - 1));
         let waits = is_blocked || step.is_some_and(|it| it.seconds.is_none());
         self.waits_since = self.waits_since.or(Some(Instant::now())).filter(|_| waits);
@@ -62,17 +63,17 @@ impl Run {
     fn has_lost_its_surge(&self) -> bool {
         self.script.style == Style::BlueGreen
             && self.script.kind.is_kruise()
-            && !reason(&self.rollout(), "Stuck").is_empty()
-            && count(self.pods().iter().filter(|pod| image(&pod["spec"]) == self.image))
+            && !reason(&self.testbed.rollout(), "Stuck").is_empty()
+            && count(self.testbed.pods().iter().filter(|pod| image(&pod["spec"]) == self.image))
                 < self.script.replicas
     }
 
     fn paused_step(&self) -> Option<u32> {
-        let status = &self.rollout()["status"];
+        let status = &self.testbed.rollout()["status"];
         (status["currentStepState"] == "StepPaused").then(|| number(&status["currentStepIndex"]))
     }
 
-    async fn befall(&mut self, mishap: Mishap) {
+    async fn inject(&mut self, mishap: Mishap) {
         self.log(&format!("{mishap:?}"));
         self.promises.note(mishap);
         let (rollout, workload) = (format!("{ROLLOUTS}/{NAME}"), self.workload_path());
@@ -114,8 +115,9 @@ impl Run {
             }
             Mishap::Disable => {
                 self.patch(&rollout, json!({"spec": {"disabled": true}})).await;
-                let ended =
-                    |run: &Self| run.rollout()["status"]["phase"] == "Disabled" && run.is_updated();
+                let ended = |run: &Self| {
+                    run.testbed.rollout()["status"]["phase"] == "Disabled" && run.is_updated()
+                };
                 self.until("the Rollout is disabled", ended).await;
                 self.patch(&rollout, json!({"spec": {"disabled": false}})).await;
             }
@@ -128,7 +130,7 @@ impl Run {
         if self.script.style == Style::BlueGreen {
             // It is held until the template goes back, unless the release had not begun.
             let is_held = |run: &Self| {
-                let message = &run.rollout()["status"]["message"];
+                let message = &run.testbed.rollout()["status"]["message"];
                 message.as_str().is_some_and(|it| it.contains("please rollback first"))
             };
             self.until("it is held or released", |run| is_held(run) || run.is_at_rest()).await;
@@ -141,7 +143,9 @@ impl Run {
 
     async fn lose_pods(&mut self, stable: bool) {
         self.testbed.recorder.note_disruption();
-        for pod in self.pods().iter().filter(|pod| (image(&pod["spec"]) == self.stable) == stable) {
+        for pod in
+            self.testbed.pods().iter().filter(|pod| (image(&pod["spec"]) == self.stable) == stable)
+        {
             let name = text(&pod["metadata"]["name"]);
             let path = format!("/api/v1/namespaces/{NAMESPACE}/pods/{name}");
             self.testbed.send_as_user("DELETE", &path, json!({})).await;
@@ -149,7 +153,7 @@ impl Run {
     }
 
     async fn give_share(&mut self, share: u32) {
-        let index = number(&self.rollout()["status"]["currentStepIndex"]).saturating_sub(1);
+        let index = number(&self.testbed.rollout()["status"]["currentStepIndex"]).saturating_sub(1);
         let mut edited = self.script.clone();
         let step = &mut edited.steps[index as usize];
         if edited.style != Style::Partition || step.percent <= 50 {
@@ -167,9 +171,9 @@ impl Run {
             let end = Instant::now() + if self.has_faults { REPAIR } else { Duration::ZERO };
             while let Some(refusal) = self.testbed.apply(path, &object).await {
                 if Instant::now() >= end {
-                    return self.fail(&format!("apply: {path}: {refusal}"));
+                    return self.testbed.fail(&format!("apply: {path}: {refusal}"));
                 }
-                self.tick().await;
+                self.tick(Self::TICK).await;
             }
             // The webhook keeps the pin, so there is no reaction time unless its caches are behind.
             if self.clock.is_hindered {
@@ -195,10 +199,7 @@ impl Run {
 
     /// Tries until a webhook answers.
     async fn patch(&mut self, path: &str, patch: Value) {
-        let end = Instant::now() + PATIENCE;
-        while !self.testbed.try_send("PATCH", path, &patch).await && Instant::now() < end {
-            self.tick().await;
-        }
+        self.send_patch(path, &patch).await;
         self.promises.provoke();
     }
 

@@ -5,9 +5,10 @@ use std::time::Duration;
 use simcluster::json::{Value, json};
 
 use super::{ROLLOUT, Run};
-use crate::pods::{is_ready, number};
+use crate::pods::{image, is_ready, number};
 use crate::rollout::script::{Script, Start, Step};
-use crate::rollout::snapshot::{Snapshot, image};
+use crate::rollout::snapshot::Snapshot;
+use crate::runner::Runner;
 
 impl Run {
     /// Stops the faults, removes every obstacle and approves every step. The release must then finish,
@@ -17,7 +18,7 @@ impl Run {
         self.strategy(json!({"paused": false})).await;
         self.testbed.send_as_user("PATCH", ROLLOUT, json!({"spec": {"disabled": false}})).await;
         self.roll(&script.start, &script.last_image).await;
-        let end = tokio::time::Instant::now() + Duration::from_secs(3600);
+        let end = tokio::time::Instant::now() + Self::PATIENCE;
         loop {
             self.advance(Duration::from_secs(1)).await;
             self.approve().await;

@@ -3,11 +3,8 @@
 mod end;
 mod steps;
 
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use controller::admission::{Webhook, hooks};
-use futures::FutureExt;
 use simcluster::json::{Value, json};
 
 use super::floor::Floor;
@@ -16,8 +13,8 @@ use super::script::{self, Script, Start, Step};
 use super::share::ApprovedSteps;
 use super::snapshot::Snapshot;
 use super::writes::check_write;
-use crate::harness::{Harness, WEBHOOK_URL, send};
 use crate::pods::is_ready;
+use crate::runner::Runner;
 use crate::testbed::{FaultMode, Report, Testbed};
 
 const ROLLOUTS: &str = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/rollouts";
@@ -26,12 +23,8 @@ const STATUS: &str = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/rollou
 const BUDGETS: &str = "/apis/policy/v1/namespaces/default/poddisruptionbudgets";
 const WEBHOOKS: &str = "/apis/admissionregistration.k8s.io/v1";
 
-/// The admission service that answers the webhook now, if any.
-pub type WebhookSlot = Arc<Mutex<Option<Webhook>>>;
-
 struct Run {
     testbed: Testbed,
-    webhook: WebhookSlot,
     /// Path of the workload.
     workload: String,
     /// The image before the last one.
@@ -60,7 +53,6 @@ pub async fn run_script(seed: u64, script: &Script, fault_mode: FaultMode) -> Re
     let first = "app:v1".to_owned();
     let mut run = Run {
         testbed,
-        webhook: WebhookSlot::default(),
         workload: format!("{collection}/web"),
         before: first.clone(),
         now: first,
@@ -69,9 +61,9 @@ pub async fn run_script(seed: u64, script: &Script, fault_mode: FaultMode) -> Re
         floor: Floor::default(),
         start: script.start.clone(),
     };
-    register_webhooks(&run.testbed.harness, &run.webhook).await;
+    run.testbed.register_webhooks().await;
     run.testbed.start_operator();
-    run.serve_webhook(true);
+    run.testbed.serve_webhook(true);
     if script.start.standby {
         run.testbed.start_standby();
     }
@@ -85,12 +77,13 @@ pub async fn run_script(seed: u64, script: &Script, fault_mode: FaultMode) -> Re
         run.testbed.send_as_user("POST", BUDGETS, script::budget(&script.start, limit)).await;
     }
     run.testbed.send_as_user("POST", ROLLOUTS, script::rollout(&script.start)).await;
-    let begun = |snapshot: &Snapshot| {
+    let begun = |run: &Run| {
+        let snapshot = run.snapshot();
         let all = snapshot.updated() == snapshot.replicas()
             && snapshot.pods.iter().all(|pod| is_ready(pod));
         snapshot.phase() == "Healthy" && all
     };
-    if !run.until(300, begun).await {
+    if !run.within(Duration::from_secs(300), begun).await {
         run.testbed.broken.push("loss: the first template does not get healthy".to_owned());
     }
     for step in &script.steps {
@@ -104,47 +97,25 @@ pub async fn run_script(seed: u64, script: &Script, fault_mode: FaultMode) -> Re
     run.testbed.report(began, end)
 }
 
-/// Registers the webhooks; each call goes to the service that is in the slot then.
-pub async fn register_webhooks(harness: &Harness, webhook: &WebhookSlot) {
-    let webhook = Arc::clone(webhook);
-    harness.cluster.register_webhook_service(Arc::new(move |call| {
-        let path = call.url.as_deref().and_then(|url| url.strip_prefix(WEBHOOK_URL)).unwrap_or("");
-        let admission = webhook.lock().unwrap_or_else(PoisonError::into_inner);
-        let review = (&call.review).into();
-        let answer = admission.as_ref().and_then(|admission| admission.answer(path, &review));
-        let answer = answer.map(Into::into).ok_or("nobody answers".to_owned());
-        async move { answer }.boxed()
-    }));
-    let at = |path: &str| serde_json::json!({"url": format!("{WEBHOOK_URL}{path}")});
-    for (plural, hooks) in [
-        ("validatingwebhookconfigurations", hooks::validating(&at, None)),
-        ("mutatingwebhookconfigurations", hooks::mutating(&at, None)),
-    ] {
-        let path = format!("{WEBHOOKS}/{plural}");
-        send(&harness.client(), "POST", &path, &hooks).await.expect("the webhooks are taken");
+impl Runner for Run {
+    const TICK: Duration = Duration::from_secs(1);
+    const PATIENCE: Duration = Duration::from_secs(3600);
+
+    fn testbed(&mut self) -> &mut Testbed {
+        &mut self.testbed
+    }
+
+    async fn tick(&mut self, span: Duration) {
+        let starts = self.testbed.starts();
+        self.testbed.advance(span).await;
+        if self.testbed.starts() != starts {
+            self.testbed.serve_webhook(true);
+        }
+        self.check_invariants();
     }
 }
 
 impl Run {
-    /// Lets the running operator answer the webhook, or nobody.
-    fn serve_webhook(&mut self, serves: bool) {
-        let admission = self.testbed.admission().filter(|_| serves);
-        *self.webhook.lock().unwrap_or_else(PoisonError::into_inner) = admission;
-    }
-
-    async fn advance(&mut self, span: Duration) {
-        let end = tokio::time::Instant::now() + span;
-        while tokio::time::Instant::now() < end {
-            let left = end - tokio::time::Instant::now();
-            let starts = self.testbed.starts();
-            self.testbed.advance(left.min(Duration::from_secs(1))).await;
-            if self.testbed.starts() != starts {
-                self.serve_webhook(true);
-            }
-            self.check_invariants();
-        }
-    }
-
     /// What holds at any time: no more Pods run the template than any step allowed so far.
     fn check_invariants(&mut self) {
         let snapshot = self.snapshot();
@@ -180,28 +151,14 @@ impl Run {
 
     /// Gives the operator ten minutes to bring every version within its step.
     async fn keeps_share(&mut self) {
-        for _ in 0..600 {
-            if self.approved.violation(&self.snapshot()).is_none() {
-                return;
-            }
-            self.advance(Duration::from_secs(1)).await;
+        let violation = |run: &Self| run.approved.violation(&run.snapshot());
+        if !self.within(Duration::from_secs(600), |run| violation(run).is_none()).await {
+            self.testbed.broken.extend(violation(self));
         }
-        self.testbed.broken.extend(self.approved.violation(&self.snapshot()));
     }
 
     fn snapshot(&self) -> Snapshot {
         Snapshot::read(self.testbed.harness.cluster.server())
-    }
-
-    async fn until(&mut self, seconds: u64, holds: impl Fn(&Snapshot) -> bool) -> bool {
-        let end = tokio::time::Instant::now() + Duration::from_secs(seconds);
-        while tokio::time::Instant::now() < end {
-            if holds(&self.snapshot()) {
-                return true;
-            }
-            self.advance(Duration::from_secs(1)).await;
-        }
-        false
     }
 
     /// A change of the workload, until the webhook takes it: an operator that has just died is back in a
@@ -223,7 +180,7 @@ impl Run {
         }
         // What goes back finds Pods that are there already; what was just scaled makes them.
         let fresh = self.testbed.recorder.is_undisturbed()
-            && self.snapshot().pods.iter().all(|pod| super::snapshot::image(&pod["spec"]) != image);
+            && self.snapshot().pods.iter().all(|pod| crate::pods::image(&pod["spec"]) != image);
         self.allowed = if fresh { 0 } else { u32::MAX };
         if start.applier {
             self.apply().await;

@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use simcluster::json::{Value, json};
 
-use super::{ROLLOUT, ROLLOUTS, Run, STATUS, WEBHOOKS, register_webhooks};
-use crate::pods::number;
+use super::{ROLLOUT, ROLLOUTS, Run, STATUS, WEBHOOKS};
+use crate::pods::{image, number};
 use crate::rollout::kind::HeldBy;
 use crate::rollout::script::{self, Script, Start, Step};
-use crate::rollout::snapshot::image;
+use crate::runner::Runner;
 
 const BUDGET: &str = "/apis/policy/v1/namespaces/default/poddisruptionbudgets/web";
 const PODS: &str = "/api/v1/namespaces/default/pods";
@@ -30,10 +30,10 @@ impl Run {
                     self.testbed.send_as_user("DELETE", &path, json!({})).await;
                 }
                 self.testbed.restart_operator().await;
-                self.serve_webhook(true);
+                self.testbed.serve_webhook(true);
                 self.change_unseen(start, image).await;
                 self.advance(Duration::from_secs(30)).await;
-                register_webhooks(&self.testbed.harness, &self.webhook).await;
+                self.testbed.register_webhooks().await;
             }
             Step::CrashLoop(image) => self.crash_loop(start, image).await,
             Step::RollBack => {
@@ -83,7 +83,10 @@ impl Run {
                 self.allowed = u32::MAX;
                 self.testbed.send_as_user("DELETE", ROLLOUT, json!({})).await;
                 self.advance(seconds(span)).await;
-                if !self.until(600, |snapshot| snapshot.rollout.is_null()).await {
+                if !self
+                    .within(Duration::from_secs(600), |run| run.snapshot().rollout.is_null())
+                    .await
+                {
                     self.testbed.broken.push("loss: the Rollout does not go".to_owned());
                 }
                 self.testbed.send_as_user("POST", ROLLOUTS, script::rollout(start)).await;
@@ -112,7 +115,7 @@ impl Run {
             Step::Restore => {
                 self.allowed = u32::MAX;
                 let backup = self.testbed.lose_everything(&start.kind.collection).await;
-                self.serve_webhook(true);
+                self.testbed.serve_webhook(true);
                 // Until the new operator leads, and so sees the objects arrive one by one.
                 self.advance(Duration::from_secs(20)).await;
                 self.testbed.restore(backup).await;
@@ -131,18 +134,18 @@ impl Run {
                 self.change(&patch).await;
             }
             Step::Silence(span) => {
-                self.serve_webhook(false);
+                self.testbed.serve_webhook(false);
                 let end = tokio::time::Instant::now() + seconds(span);
                 while tokio::time::Instant::now() < end {
                     self.testbed.advance(Duration::from_secs(1)).await;
                 }
-                self.serve_webhook(true);
+                self.testbed.serve_webhook(true);
             }
             Step::Wait(span) => self.advance(seconds(span)).await,
             Step::Kill => {
-                self.serve_webhook(false);
+                self.testbed.serve_webhook(false);
                 self.testbed.restart_operator().await;
-                self.serve_webhook(true);
+                self.testbed.serve_webhook(true);
             }
             Step::LoseLease(span) => {
                 self.testbed.faults.refuse(|_, path| path.contains("/leases"));
@@ -187,7 +190,8 @@ impl Run {
             return;
         }
         self.approve().await;
-        if self.until(120, |snapshot| snapshot.step() > before.step()).await {
+        if self.within(Duration::from_secs(120), |run| run.snapshot().step() > before.step()).await
+        {
             self.testbed.broken.push(format!("health: {flaky} passed step {}", before.step()));
         }
     }

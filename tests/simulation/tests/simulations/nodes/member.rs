@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use simcluster::object::pod::condition;
 use simcluster::object::{Object, name};
-use simulation::pods::number;
-use simulation::rollout::snapshot::image;
+use simulation::pods::{image, number};
 
 use super::shape::{FIRST_IMAGE, GROUP, Shape};
 use super::world::node_of;

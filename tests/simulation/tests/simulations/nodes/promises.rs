@@ -1,4 +1,4 @@
-//! What every rollout promises, whatever befalls its Nodes.
+//! What every rollout promises, whatever happens to its Nodes.
 
 use simcluster::json::Value;
 use simcluster::object::pod::{condition, is_true};

@@ -1,4 +1,4 @@
-//! What a user does, and what befalls the cluster, in one simulation. Drawn from its seed.
+//! What a user does, and what happens to the cluster, in one simulation. Drawn from its seed.
 
 use fastrand::Rng;
 

@@ -4,13 +4,13 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
+use rehearsal::harness::WEBHOOK_URL;
 use simcluster::behaviour::View;
 use simcluster::behaviour::kubelet::status;
 use simcluster::behaviour::node::LOST;
 use simcluster::json::{Value, json};
 use simcluster::object::pod;
 use simcluster::object::{self, Key, Object, name};
-use simulation::harness::WEBHOOK_URL;
 use simulation::pods::{NAMESPACE, is_live, is_ready, ordinal};
 use simulation::send;
 

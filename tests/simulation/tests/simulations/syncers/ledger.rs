@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use scenarios::gitops::{BROKEN, STABLE};
 use simcluster::object::{Collection, PODS};
 use simcluster::server::Server;
-use simulation::rollout::snapshot::image;
+use simulation::pods::image;
 
 #[derive(Default)]
 pub(crate) struct Ledger {

@@ -4,13 +4,9 @@ use std::time::Duration;
 
 use scenarios::Env;
 use scenarios::gitops::{BROKEN, FIXED, STABLE, Syncer, Tool, is_held};
-use simcluster::behaviour::View;
 use simcluster::json::json;
-use simcluster::object::{Object, PODS};
-use simulation::pods::{self, NAMESPACE, count, is_ready};
+use simulation::pods::{NAMESPACE, count, image, is_ready};
 use simulation::recorder::WriteCheck;
-use simulation::rollout::run::{WebhookSlot, register_webhooks};
-use simulation::rollout::snapshot::image;
 use simulation::testbed::Testbed;
 use simulation::{FaultMode, Report, rollout, statefulset_rollout};
 use tokio::time::Instant;
@@ -25,7 +21,6 @@ const NODES: u32 = 3;
 struct Run<'a> {
     script: &'a Script,
     testbed: Testbed,
-    webhook: WebhookSlot,
     syncer: Syncer,
     ledger: Ledger,
     replicas: u32,
@@ -47,9 +42,9 @@ pub(crate) async fn run(seed: u64, script: &Script) -> Report {
     testbed.start_operator();
     let (client, namespace) = (testbed.harness.client(), NAMESPACE.to_owned());
     let env = Env { client, namespace, look: TICK, patience: 1, services: Default::default() };
-    let (syncer, (webhook, ledger)) = (Syncer::new(&env, script.tool), Default::default());
-    let mut run = Run { script, testbed, webhook, syncer, ledger, replicas };
-    register_webhooks(&run.testbed.harness, &run.webhook).await;
+    let (syncer, ledger) = (Syncer::new(&env, script.tool), Default::default());
+    let mut run = Run { script, testbed, syncer, ledger, replicas };
+    run.testbed.register_webhooks().await;
     if let Err(broken) = run.play().await {
         run.testbed.broken.push(format!("{} {broken}", run.testbed.harness.clock.now()));
     }
@@ -85,7 +80,7 @@ impl Run<'_> {
     async fn release(&mut self, image: &str) -> Result<(), String> {
         self.commit(image);
         self.until(&format!("done with {image}"), |run| {
-            let status = &run.rollout()["status"];
+            let status = &run.testbed.rollout()["status"];
             let done = status["phase"] == "Healthy" || status["phase"] == "RolloutDone";
             done && status["rejected"].is_null() && run.all_run(image)
         })
@@ -97,7 +92,7 @@ impl Run<'_> {
         match mishap {
             Mishap::Kill => self.testbed.restart_operator().await,
             Mishap::Lose(number) => {
-                let pods = self.pods();
+                let pods = self.testbed.pods();
                 let stable = pods.iter().filter(|pod| image(&pod["spec"]) == STABLE);
                 let names = stable.filter_map(|pod| pod["metadata"]["name"].as_str());
                 if let Some(name) = names.cycle().nth(number) {
@@ -113,7 +108,7 @@ impl Run<'_> {
             Mishap::Restore => {
                 let backup = self.testbed.lose_everything(&self.script.kind().collection).await;
                 self.testbed.advance(Duration::from_secs(20)).await;
-                self.serve_webhook();
+                self.testbed.serve_webhook(true);
                 self.testbed.restore(backup).await;
             }
         }
@@ -146,13 +141,13 @@ impl Run<'_> {
                 return Ok(());
             }
         }
-        let pods = self.pods();
+        let pods = self.testbed.pods();
         let images = Vec::from_iter(pods.iter().map(|pod| image(&pod["spec"])));
-        Err(format!("loss: never {what}: {images:?} {}", self.rollout()["status"]))
+        Err(format!("loss: never {what}: {images:?} {}", self.testbed.rollout()["status"]))
     }
 
     async fn tick(&mut self) -> Result<(), String> {
-        self.serve_webhook();
+        self.testbed.serve_webhook(true);
         // An operator that has just started cannot answer yet, and the next sync tries again.
         if let Err(refused) = self.syncer.poll().await
             && !refused.message.contains("try again")
@@ -164,25 +159,13 @@ impl Run<'_> {
         late.first().map_or(Ok(()), |pod| Err(format!("rejected: Pod {pod} got {BROKEN}")))
     }
 
-    fn serve_webhook(&self) {
-        *self.webhook.lock().expect("no holder panics") = self.testbed.admission();
-    }
-
     fn holds(&self) -> bool {
-        self.all_run(STABLE) && is_held(&(&*self.rollout()).into())
+        self.all_run(STABLE) && is_held(&(&*self.testbed.rollout()).into())
     }
 
     fn all_run(&self, wanted: &str) -> bool {
-        let pods = self.pods();
+        let pods = self.testbed.pods();
         count(pods.iter()) == if self.script.kind().nodes { NODES } else { self.replicas }
             && pods.iter().all(|pod| is_ready(pod) && image(&pod["spec"]) == wanted)
-    }
-
-    fn rollout(&self) -> Object {
-        pods::rollout(&*self.testbed.recorder.server.view()).cloned().unwrap_or_default()
-    }
-
-    fn pods(&self) -> Vec<Object> {
-        self.testbed.recorder.server.view().list(&PODS, Some(NAMESPACE)).cloned().collect()
     }
 }

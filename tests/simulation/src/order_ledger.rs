@@ -11,23 +11,22 @@ use simcluster::json::Value;
 use simcluster::object::{Key, NODES, Object, PODS};
 use simcluster::server::Server;
 
-use crate::pods::{NAMESPACE, is_ready};
-use crate::rollout::snapshot::image;
+use crate::pods::{NAMESPACE, image, is_ready};
 
 /// The label of Nodes that names their zone.
-pub(super) const ZONE: &str = "topology.kubernetes.io/zone";
+pub(crate) const ZONE: &str = "topology.kubernetes.io/zone";
 /// The label that the leader has.
-pub(super) const ROLE: &str = "role";
+pub(crate) const ROLE: &str = "role";
 
 /// A Pod that is ready for no longer than this may never be seen so.
 const BETWEEN_LOOKS: SignedDuration = SignedDuration::from_secs(2);
 
 /// What the annotations and the budget ask for.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Promises {
-    pub(super) by_zone: bool,
-    pub(super) leader_last: bool,
-    pub(super) at_once: u32,
+pub(crate) struct Promises {
+    pub(crate) by_zone: bool,
+    pub(crate) leader_last: bool,
+    pub(crate) at_once: u32,
 }
 
 /// A place that should have a ready Pod: a name in a StatefulSet, or a DaemonSet's Node.
@@ -77,37 +76,37 @@ pub(crate) struct Ledger {
     members: BTreeMap<String, Member>,
     release: Release,
     /// The healthy Pods that the operator has evicted, in order.
-    pub(super) evicted: Vec<String>,
+    pub(crate) evicted: Vec<String>,
 }
 
 /// The Pods of the run, by name.
-pub(super) fn pods(server: &Server) -> Vec<Object> {
+pub(crate) fn pods(server: &Server) -> Vec<Object> {
     server.view().list(&PODS, Some(NAMESPACE)).cloned().collect()
 }
 
 /// The zone of a Pod's Node.
-pub(super) fn zone(server: &Server, pod: &Value) -> Option<String> {
+pub(crate) fn zone(server: &Server, pod: &Value) -> Option<String> {
     let view = server.view();
     let node = view.get(&Key::new(NODES, "", pod["spec"]["nodeName"].as_str()?))?;
     node["metadata"]["labels"][ZONE].as_str().map(str::to_owned)
 }
 
-pub(super) fn name(pod: &Value) -> &str {
+pub(crate) fn name(pod: &Value) -> &str {
     pod["metadata"]["name"].as_str().unwrap_or_default()
 }
 
-pub(super) fn leads(pod: &Value) -> bool {
+pub(crate) fn leads(pod: &Value) -> bool {
     pod["metadata"]["labels"][ROLE] == "primary"
 }
 
 impl Ledger {
-    pub(super) fn new(promises: Promises, lag: SignedDuration) -> Self {
+    pub(crate) fn new(promises: Promises, lag: SignedDuration) -> Self {
         let (members, release) = Default::default();
         Self { promises, lag, members, release, evicted: Vec::new() }
     }
 
     /// Notes that the user asks for another image.
-    pub(super) fn begin(&mut self, image: &str, rollback: bool, now: Timestamp) {
+    pub(crate) fn begin(&mut self, image: &str, rollback: bool, now: Timestamp) {
         let before = std::mem::take(&mut self.release);
         let settled = self.members.values().all(|it| it.image == before.image && it.down.is_none());
         self.release = Release {
@@ -120,7 +119,7 @@ impl Ledger {
     }
 
     /// Brings the members up to date.
-    pub(super) fn look(&mut self, server: &Server, now: Timestamp) {
+    pub(crate) fn look(&mut self, server: &Server, now: Timestamp) {
         let pods = pods(server);
         let by_member = pods.iter().filter_map(|pod| {
             let of_node = pod["metadata"]["ownerReferences"][0]["kind"] == "DaemonSet";
@@ -159,7 +158,7 @@ impl Ledger {
     }
 
     /// What holds at any time, whoever else takes Pods down.
-    pub(super) fn check(&self) -> Vec<String> {
+    pub(crate) fn check(&self) -> Vec<String> {
         let evicted =
             self.members.values().filter(|it| it.down.as_ref().is_some_and(|it| it.evicted));
         let evicted: BTreeMap<&str, &str> = evicted.map(|it| (&*it.pod, &*it.zone)).collect();
@@ -179,7 +178,7 @@ impl Ledger {
 
     /// Notes that the operator has removed a Pod, and returns the promises that this broke. `announced` is the
     /// zone that the status named.
-    pub(super) fn removed(&mut self, pod: &str, announced: &Value, now: Timestamp) -> Vec<String> {
+    pub(crate) fn removed(&mut self, pod: &str, announced: &Value, now: Timestamp) -> Vec<String> {
         let Some((key, victim)) = self.members.iter().find(|(_, it)| it.pod == pod) else {
             return Vec::new();
         };
