@@ -3,8 +3,9 @@
 use crate::command::{self, Output};
 use crate::{go, skip, workspace};
 use anyhow::{Context, bail};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
+use support::control_plane;
 
 /// Where `tests/controlplane/build.sh` puts its binaries, and `cluster up` its state.
 pub(crate) fn folder() -> PathBuf {
@@ -28,25 +29,11 @@ pub(crate) fn build() -> anyhow::Result<PathBuf> {
     Ok(folder().join("controlplane"))
 }
 
-/// A command of the program on the control plane that lives in a directory.
-pub(crate) fn command(program: &Path, verb: &str, directory: &Path) -> Command {
-    let mut command = Command::new(program);
-    command.arg(verb).arg("--dir").arg(directory);
-    command
-}
-
-/// kubectl of the same release, as the administrator of the control plane in a directory.
-pub(crate) fn kubectl(program: &Path, directory: &Path) -> Command {
-    let mut command = Command::new(program);
-    command.arg("kubectl").arg("--kubeconfig").arg(directory.join("kubeconfig"));
-    command
-}
-
 /// `cargo xtask cluster up`: starts one that outlives this task; further flags are the program's.
 pub(crate) fn up(flags: &[&str]) -> anyhow::Result<()> {
     let program = build()?;
     let directory = folder().join("dev");
-    succeed(command(&program, "up", &directory).arg("--detach").args(flags))?;
+    succeed(control_plane::command(&program, "up", &directory).arg("--detach").args(flags))?;
     println!("
 export KUBECONFIG={directory}/kubeconfig      # the administrator; others in {directory}/users
 alias kubectl={folder}/kubectl
@@ -65,7 +52,7 @@ pub(crate) fn down() -> anyhow::Result<()> {
     // Whatever has brought it up can take it down.
     let there = folder().join("controlplane");
     let program = if there.is_file() { there } else { build()? };
-    succeed(&mut command(&program, "down", &folder().join("dev")))
+    succeed(&mut control_plane::command(&program, "down", &folder().join("dev")))
 }
 
 /// Its output goes to the terminal.

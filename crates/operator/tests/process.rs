@@ -16,6 +16,7 @@ use std::io::Write;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
+use support::tokio_clock;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinHandle;
@@ -123,13 +124,9 @@ impl Process {
 }
 
 /// Waits for a condition.
-async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
-    let wait = async {
-        while !holds().await {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-    };
-    tokio::time::timeout(PATIENCE, wait).await.unwrap_or_else(|_| panic!("never: {what}"));
+async fn until(what: &str, holds: impl AsyncFnMut() -> bool) {
+    let held = tokio_clock::within(PATIENCE, Duration::from_millis(20), holds);
+    assert!(held.await, "never: {what}");
 }
 
 /// The whole answer as text.

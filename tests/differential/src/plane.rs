@@ -1,11 +1,11 @@
 //! The real control plane of a run: a child that goes when we go.
 
-use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::{Client, Config};
+use support::control_plane::ControlPlane;
 use tempfile::TempDir;
 
 use crate::settings::setting;
@@ -20,11 +20,15 @@ pub const KUBECONFIG: &str = "SLUICE_DIFFERENTIAL_KUBECONFIG";
 const PUBLISHER: &str =
     "kube-controller-manager:--controllers=root-ca-certificate-publisher-controller";
 
+/// The tests take turns: a real cluster that is short of CPU seems to be at rest before it is.
+static TURN: Mutex<()> = Mutex::new(());
+
 /// A control plane that is up.
 pub struct Plane {
     kubeconfig: PathBuf,
-    /// What was brought up for this run; it ends with its standard input.
-    own: Option<(Child, TempDir)>,
+    /// What was brought up for this run.
+    _own: Option<(ControlPlane, TempDir)>,
+    _turn: MutexGuard<'static, ()>,
 }
 
 impl Plane {
@@ -35,35 +39,20 @@ impl Plane {
 
     /// The same with what puts the cluster's certificate into each namespace, as in a whole cluster.
     pub fn whole() -> Self {
-        Self::with(&[PUBLISHER])
+        Self::with(&["--arg", PUBLISHER])
     }
 
-    fn with(arguments: &[&str]) -> Self {
+    fn with(flags: &[&str]) -> Self {
+        let turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(path) = setting(KUBECONFIG) {
-            return Self { kubeconfig: path.into(), own: None };
+            return Self { kubeconfig: path.into(), _own: None, _turn: turn };
         }
         let binary = setting(BINARY).unwrap_or_else(|| panic!("set {BINARY} or {KUBECONFIG}"));
-        Self::up(Path::new(&binary), arguments).expect("the control plane comes up")
-    }
-
-    /// Brings one up with further arguments for its components, or says why it can't.
-    pub fn up(binary: &Path, arguments: &[&str]) -> Result<Self, String> {
-        let folder = tempfile::tempdir().map_err(|error| format!("no folder for it: {error}"))?;
-        let run = folder.path().join("run");
-        let mut child = Command::new(binary)
-            .args(["up", "--until-eof", "--start-up", "100ms", "--dir"])
-            .arg(&run)
-            .args(arguments.iter().flat_map(|argument| ["--arg", argument]))
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::inherit())
-            .spawn()
-            .map_err(|error| format!("{}: {error}", binary.display()))?;
-        let lines = BufReader::new(child.stdout.take().expect("it was asked for"));
-        if !lines.lines().map_while(Result::ok).any(|line| line.contains("ready:")) {
-            return Err(format!("{binary:?} isn't ready"));
-        }
-        Ok(Self { kubeconfig: run.join("kubeconfig"), own: Some((child, folder)) })
+        let folder = tempfile::tempdir().expect("a folder");
+        let flags = [&["--start-up", "100ms"], flags].concat();
+        let plane = ControlPlane::up(Path::new(&binary), folder.path(), &flags);
+        let plane = plane.unwrap_or_else(|error| panic!("{error}"));
+        Self { kubeconfig: plane.kubeconfig(), _own: Some((plane, folder)), _turn: turn }
     }
 
     /// The kubeconfig of a user with all rights.
@@ -82,15 +71,5 @@ impl Plane {
 
     fn config(&self) -> Kubeconfig {
         Kubeconfig::read_from(&self.kubeconfig).expect("a kubeconfig of a control plane")
-    }
-}
-
-impl Drop for Plane {
-    fn drop(&mut self) {
-        if let Some((child, _)) = &mut self.own {
-            drop(child.stdin.take());
-            // Nothing can be done about one that doesn't end, and it has lost its parent then.
-            let _ = child.wait();
-        }
     }
 }

@@ -7,6 +7,7 @@ use cluster::Front;
 use kube::Client;
 use serde_json::{Value, json};
 use simcluster::cluster::{Options, SimCluster};
+use support::tokio_clock;
 use verbs::{Session, resource};
 
 use super::noon;
@@ -36,13 +37,9 @@ pub async fn embedded() -> Session {
 
 /// Polls until there is a result.
 pub async fn until<T>(look: impl AsyncFn() -> Option<T>) -> T {
-    for _ in 0..600 {
-        if let Some(found) = look().await {
-            return found;
-        }
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
-    panic!("a minute is enough");
+    let attempt = async || look().await.ok_or(());
+    let found = tokio_clock::poll(Duration::from_secs(60), Duration::from_millis(100), attempt);
+    found.await.expect("a minute is enough")
 }
 
 /// Creates a workload of this kind, named `web`, with three Pods of v1, and waits until they are there.

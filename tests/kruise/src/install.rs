@@ -5,7 +5,8 @@ use std::time::Duration;
 use kube::Client;
 use simcluster::json::Value;
 use simcluster::object::{self, CRDS};
-use tokio::time::{Instant, sleep};
+use support::tokio_clock;
+use tokio::time::Instant;
 
 use crate::resource::{Kinds, path};
 
@@ -46,21 +47,13 @@ pub async fn install(client: &Client, definitions: &[Value]) -> Result<(), NotSe
 }
 
 /// Asks until the answer is good.
-async fn until<F>(
+async fn until(
     end: Instant,
     definition: &str,
-    mut ask: impl FnMut() -> F,
-) -> Result<(), NotServed>
-where
-    F: Future<Output = Result<(), String>>,
-{
-    loop {
-        let Err(why) = ask().await else { return Ok(()) };
-        if Instant::now() >= end {
-            return Err(NotServed { definition: definition.to_owned(), why });
-        }
-        sleep(LOOK).await;
-    }
+    ask: impl AsyncFnMut() -> Result<(), String>,
+) -> Result<(), NotServed> {
+    let answer = tokio_clock::poll(end - Instant::now(), LOOK, ask).await;
+    answer.map_err(|why| NotServed { definition: definition.to_owned(), why })
 }
 
 async fn apply(client: &Client, path: &str, definition: &Value) -> Result<(), String> {

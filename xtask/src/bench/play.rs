@@ -8,13 +8,14 @@ use super::rows::Session;
 use super::run::Run;
 use super::usage::Usage;
 use super::watch::Watches;
-use crate::processes::{Operator, Paths, Plane, Scope, tail};
+use crate::processes::{Operator, Paths, Plane, Scope};
 use crate::{clock, command};
 use anyhow::Context;
 use std::fs::File;
 use std::io::{Read, Seek};
 use std::panic::resume_unwind;
 use std::time::Duration;
+use support::process::tail;
 
 /// The time between the first Pods of cases that run side by side. Five fit into a wave of 20 s.
 pub(super) const STAGGER: Duration = Duration::from_secs(4);

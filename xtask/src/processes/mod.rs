@@ -2,7 +2,7 @@
 
 mod services;
 
-use crate::{clock, command, controlplane};
+use crate::{clock, command};
 use anyhow::{Context, bail};
 use serde_json::{Value, json};
 use std::fs::File;
@@ -11,13 +11,11 @@ use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
+use support::control_plane::ControlPlane;
+use support::process::wait_until_ready;
 
 /// The default namespace of `sluice install`.
 const HOME: &str = "sluice-system";
-/// A start takes seconds; a machine that is busy with other things gets minutes.
-const START: Duration = Duration::from_secs(180);
-/// How often a starting process is polled.
-const POLL: Duration = Duration::from_millis(100);
 
 /// What the processes are started from.
 pub(crate) struct Paths {
@@ -78,10 +76,9 @@ impl Scope {
     }
 }
 
-/// A control plane. It stops when dropped or when this process dies, since both close its standard input.
+/// A control plane with an audit log. It stops when dropped.
 pub(crate) struct Plane {
-    process: Child,
-    program: PathBuf,
+    control_plane: ControlPlane,
     pub(crate) directory: PathBuf,
 }
 
@@ -90,31 +87,24 @@ impl Plane {
     pub(crate) fn up(
         paths: &Paths,
         accounts: &[String],
-        flags: Vec<String>,
+        mut flags: Vec<String>,
     ) -> anyhow::Result<Self> {
-        let Paths { program, directory, .. } = paths;
-        let run = directory.join("run");
-        let log = directory.join("up.log");
-        let policy = directory.join("audit-policy.yaml");
+        let begun = clock::now();
+        let policy = paths.directory.join("audit-policy.yaml");
         std::fs::write(&policy, audit_policy(accounts))?;
-        let process = controlplane::command(program, "up", &run)
-            .args(["--until-eof", "--audit"])
-            // One file, so that the check of the roles sees every request.
-            .arg("--arg=kube-apiserver:--audit-log-maxsize=10000")
-            .arg(format!("--arg=kube-apiserver:--audit-policy-file={}", policy.display()))
-            .args(flags)
-            .stdin(Stdio::piped())
-            .stdout(File::create(&log)?)
-            .stderr(File::options().append(true).open(&log)?)
-            .spawn()
-            .with_context(|| program.display().to_string())?;
-        let mut plane = Self { process, program: program.clone(), directory: run };
-        let state = plane.directory.join("state.json");
-        wait("the control plane", &mut plane.process, &log, || {
-            let text = std::fs::read_to_string(&state).unwrap_or_default();
-            serde_json::from_str::<Value>(&text).is_ok_and(|state| state["ready"] == true)
-        })?;
-        Ok(plane)
+        flags.splice(
+            ..0,
+            [
+                "--audit".to_owned(),
+                // One file, so that the check of the roles sees every request.
+                "--arg=kube-apiserver:--audit-log-maxsize=10000".to_owned(),
+                format!("--arg=kube-apiserver:--audit-policy-file={}", policy.display()),
+            ],
+        );
+        let flags = Vec::from_iter(flags.iter().map(String::as_str));
+        let control_plane = ControlPlane::up(&paths.program, &paths.directory, &flags)?;
+        command::progress(begun, "the control plane is ready");
+        Ok(Self { directory: control_plane.directory().to_owned(), control_plane })
     }
 
     /// Applies what `sluice install` prints.
@@ -146,20 +136,7 @@ impl Plane {
     }
 
     pub(crate) fn kubectl(&self) -> Command {
-        controlplane::kubectl(&self.program, &self.directory)
-    }
-}
-
-impl Drop for Plane {
-    fn drop(&mut self) {
-        drop(self.process.stdin.take());
-        let begun = clock::now();
-        while matches!(self.process.try_wait(), Ok(None)) && begun.elapsed() < START {
-            clock::sleep(POLL);
-        }
-        // Harmless once it has ended; no child of it outlives it.
-        let _ = self.process.kill();
-        let _ = self.process.wait();
+        self.control_plane.kubectl()
     }
 }
 
@@ -217,7 +194,9 @@ impl Operator {
             .with_context(|| paths.sluice.display().to_string())?;
         let mut operator = Self { process, log, services };
         let name = format!("the operator of {}", scope.only.as_deref().unwrap_or("all namespaces"));
-        wait(&name, &mut operator.process, &operator.log, || is_ready(health))?;
+        let begun = clock::now();
+        wait_until_ready(&name, &mut operator.process, &operator.log, || is_ready(health))?;
+        command::progress(begun, &format!("{name} is ready"));
         Ok(operator)
     }
 
@@ -275,39 +254,9 @@ fn is_ready(address: SocketAddr) -> bool {
     ask().is_ok_and(|answer| answer.starts_with("HTTP/1.1 200"))
 }
 
-/// Polls `is_up`. Fails with the end of the log if the process exits or takes too long.
-fn wait(
-    what: &str,
-    process: &mut Child,
-    log: &Path,
-    is_up: impl Fn() -> bool,
-) -> anyhow::Result<()> {
-    let begun = clock::now();
-    while !is_up() {
-        let ended = process.try_wait().with_context(|| what.to_owned())?;
-        if let Some(status) = ended {
-            bail!("{what} ended with {status} before it was ready:\n{}", tail(log));
-        }
-        if begun.elapsed() > START {
-            bail!("{what} is not ready after {}:\n{}", command::elapsed(begun), tail(log));
-        }
-        clock::sleep(POLL);
-    }
-    command::progress(begun, &format!("{what} is ready"));
-    Ok(())
-}
-
 /// As a list of manifests that kubectl reads.
 pub(crate) fn lines(manifests: &[Value]) -> String {
     manifests.iter().map(|manifest| format!("{manifest}\n")).collect()
-}
-
-/// The last lines of a log.
-pub(crate) fn tail(log: &Path) -> String {
-    let text = std::fs::read(log).unwrap_or_default();
-    let text = String::from_utf8_lossy(&text);
-    let lines: Vec<&str> = text.lines().collect();
-    lines[lines.len().saturating_sub(30)..].join("\n")
 }
 
 /// Standard output of a command that is given `input`; its standard error when it fails.

@@ -1,9 +1,10 @@
 //! Runs some scenarios under `sluice install --namespace-only`, each with its own namespace and operator.
 
 use super::suite;
-use crate::processes::{Operator, Paths, Plane, Scope, tail};
+use crate::processes::{Operator, Paths, Plane, Scope};
 use anyhow::Context;
 use std::path::Path;
+use support::process::tail;
 
 /// Together they use each of an operator's permissions. Those of `discovery` need an operator without services.
 const SCENARIOS: [&str; 10] = [

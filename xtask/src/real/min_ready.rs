@@ -1,9 +1,10 @@
 //! The scenarios that need an operator with the gate `MinReadySecondsStrategy`.
 
 use super::suite;
-use crate::processes::{Operator, Paths, Plane, Scope, tail};
+use crate::processes::{Operator, Paths, Plane, Scope};
 use anyhow::Context;
 use std::path::Path;
+use support::process::tail;
 
 /// Runs them, and returns how many passed.
 pub(super) fn run(paths: &Paths, scenarios: &Path, plane: &Plane) -> anyhow::Result<u32> {

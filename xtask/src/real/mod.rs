@@ -9,7 +9,7 @@ mod permissions;
 
 use crate::command::{self, Output};
 use crate::ignored::Group;
-use crate::processes::{Operator, Paths, Plane, Scope, tail};
+use crate::processes::{Operator, Paths, Plane, Scope};
 use crate::run::Run;
 use crate::skip::Skipped;
 use crate::{clock, guard};
@@ -19,6 +19,7 @@ use std::fs::File;
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use support::process::tail;
 
 /// Defaults for the scenario runner. Scenarios mostly wait, and two busy cores make each a few times slower.
 const SETTINGS: [(&str, &str); 2] =

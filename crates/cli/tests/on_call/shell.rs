@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use serde_json::{Value, json};
+use support::tokio_clock;
 use tempfile::TempDir;
 use verbs::Session;
 
@@ -44,14 +45,8 @@ fn kubectl() -> Option<PathBuf> {
 pub(super) async fn eventually<T, E: std::fmt::Display>(
     attempt: impl AsyncFn() -> Result<T, E>,
 ) -> T {
-    let started = tokio::time::Instant::now();
-    loop {
-        match attempt().await {
-            Ok(found) => return found,
-            Err(last) => assert!(started.elapsed().as_secs() < 180, "timed out: {last}"),
-        }
-        tokio::time::sleep(Duration::from_millis(400)).await;
-    }
+    let found = tokio_clock::poll(Duration::from_secs(180), Duration::from_millis(400), attempt);
+    found.await.unwrap_or_else(|last| panic!("timed out: {last}"))
 }
 
 impl Shell {

@@ -8,13 +8,14 @@ use serde_json::json;
 use std::io::{self, BufRead, BufReader, Write};
 use std::net::{Shutdown, TcpListener, TcpStream};
 use std::os::unix::net::{UnixListener, UnixStream};
-use std::process::{Child, Stdio};
 use std::thread;
+use support::control_plane::ControlPlane;
 
 pub(crate) struct Cluster {
+    // They stop in this order, before the shell removes their directory.
+    _kubelet: Kubelet,
+    _control_plane: ControlPlane,
     pub(crate) shell: Shell,
-    control_plane: Child,
-    kubelet: Option<Kubelet>,
     /// Stands in for Slack and Consul, and never answers.
     _silent: TcpListener,
 }
@@ -36,19 +37,20 @@ impl Cluster {
         let silent = TcpListener::bind("127.0.0.1:0").unwrap();
         shell.env.insert("SILENT", format!("http://{}", silent.local_addr().unwrap()));
         route_services(&shell);
-        let up = format!(
-            "exec controlplane up --dir $WORK/run --until-eof --start-up 300ms \
-            --arg kube-apiserver:--egress-selector-config-file=$WORK/egress.json \
+        let work = &shell.env["WORK"];
+        let flags = format!(
+            "--start-up 300ms \
+            --arg kube-apiserver:--egress-selector-config-file={work}/egress.json \
             --arg kube-apiserver:--service-cluster-ip-range=127.96.0.0/24 \
             --arg kube-apiserver:--enable-admission-plugins=OwnerReferencesPermissionEnforcement \
             --arg kube-apiserver:--allow-privileged=true \
-            {flags} >$WORK/up.log 2>&1"
+            {flags}"
         );
-        let control_plane = shell.command(&up).stdin(Stdio::piped()).spawn().unwrap();
-        let mut cluster = Self { shell, control_plane, kubelet: None, _silent: silent };
-        cluster.shell.eventually(r#"grep -E '"ready": ?true' $WORK/run/state.json"#);
-        cluster.kubelet = Some(Kubelet::start(cluster.shell.clone()));
-        cluster
+        let flags = Vec::from_iter(flags.split_whitespace());
+        let control_plane = ControlPlane::up(program.as_ref(), work.as_ref(), &flags);
+        let control_plane = control_plane.unwrap_or_else(|error| panic!("{error}"));
+        let kubelet = Kubelet::start(shell.clone());
+        Self { _kubelet: kubelet, _control_plane: control_plane, shell, _silent: silent }
     }
 }
 
@@ -57,9 +59,6 @@ impl Drop for Cluster {
         if thread::panicking() {
             eprintln!("{}", self.shell.try_run("tail -n 25 $WORK/*.log").unwrap_or_default());
         }
-        drop(self.kubelet.take());
-        // Closes its input, which ends it.
-        let _ = self.control_plane.wait();
     }
 }
 

@@ -7,7 +7,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use support::wall_clock;
 
 pub(crate) const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
@@ -76,10 +77,9 @@ impl Shell {
     /// Repeats the script until it succeeds.
     #[track_caller]
     pub(crate) fn eventually(&self, script: &str) {
-        let deadline = Instant::now() + Duration::from_secs(180);
-        while let Err(output) = self.try_run(script) {
-            assert!(Instant::now() < deadline, "{script}\n{output}");
-            std::thread::sleep(Duration::from_secs(1));
+        let (limit, pause) = (Duration::from_secs(180), Duration::from_secs(1));
+        if let Err(output) = wall_clock::poll(limit, pause, || self.try_run(script)) {
+            panic!("{script}\n{output}");
         }
     }
 

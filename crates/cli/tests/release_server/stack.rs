@@ -6,20 +6,17 @@ use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
+use support::tokio_clock;
 use tempfile::TempDir;
 use tokio::io::{AsyncBufReadExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdout, Command};
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
 pub(super) const PATIENCE: Duration = Duration::from_secs(180);
 
-pub(super) async fn eventually(what: &str, mut holds: impl AsyncFnMut() -> bool) {
-    let poll = async {
-        while !holds().await {
-            sleep(Duration::from_millis(100)).await;
-        }
-    };
-    assert!(timeout(PATIENCE, poll).await.is_ok(), "timed out: {what}");
+pub(super) async fn eventually(what: &str, holds: impl AsyncFnMut() -> bool) {
+    let held = tokio_clock::within(PATIENCE, Duration::from_millis(100), holds);
+    assert!(held.await, "timed out: {what}");
 }
 
 /// Runs a command, and returns its exit code and all that it printed.

@@ -16,6 +16,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer, UnixTime};
 use rustls::server::danger::{ClientCertVerified, ClientCertVerifier};
 use rustls::{DigitallySignedStruct, DistinguishedName, ServerConfig, SignatureScheme};
 use serde_json::{Value, json};
+use support::tokio_clock;
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
@@ -155,13 +156,8 @@ pub(crate) async fn skip(seconds: u64) {
 }
 
 pub(crate) async fn eventually(what: &str, holds: impl AsyncFn() -> bool) {
-    for _ in 0..3000 {
-        if holds().await {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-    panic!("never: {what}");
+    let held = tokio_clock::within(Duration::from_secs(60), Duration::from_millis(20), holds);
+    assert!(held.await, "never: {what}");
 }
 
 async fn serve(listener: TcpListener, tls: TlsAcceptor, refused: Arc<Mutex<Vec<String>>>) {

@@ -52,7 +52,7 @@ fn every_step_is_answered_as_the_real_cluster_answered_it() {
     }
     assert_eq!(
         wrong, 0,
-        "of the answers; which fields differ is told beside a real cluster: tests/live.rs"
+        "of the answers; which fields differ is told beside a real cluster: live.rs"
     );
 }
 

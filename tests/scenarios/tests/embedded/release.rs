@@ -16,6 +16,7 @@ use scenarios::env::{
 use scenarios::kinds::meant;
 use serde_json::{Value, json};
 use simulation::{Harness, in_virtual_time, send};
+use support::tokio_clock;
 use tokio::sync::Notify;
 
 const RELEASE: &str = "/apis/rollouts.kruise.io/v1beta1/namespaces/default/batchreleases";
@@ -151,14 +152,11 @@ impl Play {
     }
 
     async fn until(&self, what: &str, holds: impl AsyncFn() -> bool) {
-        for _ in 0..4000 {
-            if holds().await {
-                return;
-            }
-            tokio::time::sleep(Duration::from_millis(250)).await;
+        if !tokio_clock::within(Duration::from_secs(1000), Duration::from_millis(250), holds).await
+        {
+            let status = &self.get(&format!("{RELEASE}/web")).await["status"];
+            panic!("not within 1000 s: {what}; {status:#}");
         }
-        let status = &self.get(&format!("{RELEASE}/web")).await["status"];
-        panic!("not within 1000 s: {what}; {status:#}");
     }
 
     async fn go_to(&self, batch: Option<u32>) {

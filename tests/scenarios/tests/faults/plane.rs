@@ -5,18 +5,17 @@ use std::process::{Output, Stdio};
 
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::{Client, Config};
-use serde_json::Value;
+use support::control_plane::ControlPlane;
 use tempfile::TempDir;
 use tokio::io::AsyncWriteExt;
-use tokio::process::{Child, Command};
+use tokio::process::Command;
 
 /// One that is up until it is dropped.
 pub(crate) struct Plane {
-    binary: PathBuf,
+    control_plane: ControlPlane,
     dir: TempDir,
     /// Where the API server listens: host and port.
     pub(crate) address: String,
-    _up: Child,
 }
 
 impl Plane {
@@ -24,28 +23,11 @@ impl Plane {
     pub(crate) async fn up(binary: PathBuf, sluice: &Path) -> Self {
         let dir = tempfile::tempdir().expect("a directory");
         // No Node is lost while a component is away: what goes unready then isn't the operator's.
-        let mut up = Command::new(&binary)
-            .args(["up", "--until-eof", "--node-grace", "10m", "--dir"])
-            .arg(dir.path().join("run"))
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .kill_on_drop(true)
-            .spawn()
-            .expect("the control plane's binary");
-        let said = tokio::io::BufReader::new(up.stdout.take().expect("piped"));
-        let mut lines = tokio::io::AsyncBufReadExt::lines(said);
-        loop {
-            let line = lines.next_line().await.expect("text").expect("it says when it is ready");
-            if line.contains("ready:") {
-                break;
-            }
-        }
-        tokio::spawn(async move { while let Ok(Some(_)) = lines.next_line().await {} });
-        let mut plane = Self { binary, dir, address: String::new(), _up: up };
-        let state = std::fs::read(plane.dir().join("state.json")).expect("a state file");
-        let state: Value = serde_json::from_slice(&state).expect("JSON");
-        let server = state["server"].as_str().expect("an address");
-        server.trim_start_matches("https://").clone_into(&mut plane.address);
+        let flags = ["--node-grace", "10m"];
+        let parent = dir.path().to_owned();
+        let up = tokio::task::spawn_blocking(move || ControlPlane::up(&binary, &parent, &flags));
+        let control_plane = up.await.expect("no panic").unwrap_or_else(|error| panic!("{error}"));
+        let plane = Self { address: control_plane.address(), control_plane, dir };
         plane.install(sluice).await;
         plane
     }
@@ -53,9 +35,7 @@ impl Plane {
     async fn install(&self, sluice: &Path) {
         let manifests = Command::new(sluice).arg("install").output().await.expect("sluice");
         assert!(manifests.status.success(), "sluice install: {manifests:?}");
-        let mut kubectl = Command::new(&self.binary)
-            .args(["kubectl", "--kubeconfig"])
-            .arg(self.dir().join("kubeconfig"))
+        let mut kubectl = Command::from(self.control_plane.kubectl())
             .args(["apply", "--server-side", "-f", "-"])
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -76,7 +56,7 @@ impl Plane {
 
     /// Its directory.
     pub(crate) fn dir(&self) -> PathBuf {
-        self.dir.path().join("run")
+        self.control_plane.directory().to_owned()
     }
 
     /// `kill`, `pause`, `resume` or `restart` of one component.
@@ -86,14 +66,13 @@ impl Plane {
 
     /// The same, whether or not the component is in a state for it.
     pub(crate) async fn ordered(&self, action: &str, component: &str) -> Output {
-        let mut order = Command::new(&self.binary);
-        order.args([action, component, "--dir"]).arg(self.dir());
+        let mut order = Command::from(self.control_plane.order(action, component));
         order.output().await.expect("the control plane's binary")
     }
 
     /// An administrator's client, past every proxy.
     pub(crate) async fn client(&self) -> Client {
-        let config = Kubeconfig::read_from(self.dir().join("kubeconfig")).expect("a kubeconfig");
+        let config = Kubeconfig::read_from(self.control_plane.kubeconfig()).expect("a kubeconfig");
         let config = Config::from_custom_kubeconfig(config, &KubeConfigOptions::default()).await;
         let mut config = config.expect("a context");
         config.default_retry = false;

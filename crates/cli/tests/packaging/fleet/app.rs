@@ -7,6 +7,7 @@ use crate::shell::{Shell, items, text};
 use serde_json::{Value, json};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
+use support::wall_clock;
 
 const PATIENCE: Duration = Duration::from_secs(180);
 const POLL: Duration = Duration::from_millis(100);
@@ -190,11 +191,8 @@ impl<'a> App<'a> {
 
     #[track_caller]
     pub(super) fn until(&self, what: &str, holds: impl Fn(&Seen) -> bool) {
-        let began = Instant::now();
-        while !self.seen(|seen| holds(seen)) {
-            assert!(began.elapsed() < PATIENCE, "{}: waited in vain until {what}", self.name);
-            sleep(POLL);
-        }
+        let held = wall_clock::within(PATIENCE, POLL, || self.seen(|seen| holds(seen)));
+        assert!(held, "{}: waited in vain until {what}", self.name);
     }
 
     /// For what one of the operator's timers must not change.

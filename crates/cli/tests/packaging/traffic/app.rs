@@ -9,7 +9,8 @@ use crate::shell::{items, text};
 use serde_json::{Value, json};
 use std::sync::Mutex;
 use std::thread::sleep;
-use std::time::{Duration, Instant};
+use std::time::Duration;
+use support::wall_clock;
 
 const PATIENCE: Duration = Duration::from_secs(180);
 
@@ -246,11 +247,8 @@ impl<'a> App<'a> {
     }
 
     #[track_caller]
-    pub(super) fn until(&self, what: &str, mut holds: impl FnMut() -> bool) {
-        let deadline = Instant::now() + PATIENCE;
-        while !holds() {
-            assert!(Instant::now() < deadline, "{}: waited in vain until {what}", self.name);
-            sleep(Duration::from_millis(200));
-        }
+    pub(super) fn until(&self, what: &str, holds: impl FnMut() -> bool) {
+        let held = wall_clock::within(PATIENCE, Duration::from_millis(200), holds);
+        assert!(held, "{}: waited in vain until {what}", self.name);
     }
 }

@@ -13,8 +13,8 @@ use axum::routing::get;
 use http::StatusCode;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
+use support::tokio_clock;
 use tokio::net::TcpListener;
-use tokio::time::{sleep, timeout};
 
 use super::stack::{PATIENCE, Running, Stack};
 
@@ -58,20 +58,13 @@ impl Cluster {
     /// The first status of the current generation that is as `wanted`.
     async fn until(&self, what: &str, wanted: impl Fn(&Value) -> bool) -> Value {
         let mut status = Value::Null;
-        let poll = async {
-            loop {
-                let mut rollout =
-                    self.send("GET", &format!("{ROLLOUTS}/web"), &Value::Null).await.unwrap();
-                status = rollout["status"].take();
-                if status["observedGeneration"] == rollout["metadata"]["generation"]
-                    && wanted(&status)
-                {
-                    return;
-                }
-                sleep(PATIENCE / 1000).await;
-            }
-        };
-        assert!(timeout(PATIENCE, poll).await.is_ok(), "never {what}: {status:#}");
+        let held = tokio_clock::within(PATIENCE, PATIENCE / 1000, async || {
+            let mut rollout =
+                self.send("GET", &format!("{ROLLOUTS}/web"), &Value::Null).await.unwrap();
+            status = rollout["status"].take();
+            status["observedGeneration"] == rollout["metadata"]["generation"] && wanted(&status)
+        });
+        assert!(held.await, "never {what}: {status:#}");
         status
     }
 

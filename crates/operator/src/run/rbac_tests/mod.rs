@@ -15,6 +15,7 @@ use kube::Client;
 use serde_json::{Value, json};
 use simcluster::cluster::{Options, SimCluster};
 use std::time::Duration;
+use support::tokio_clock;
 use tokio::task::JoinHandle;
 
 const HOME: &str = "sluice-system";
@@ -146,17 +147,11 @@ impl Stage {
 
     /// Waits until the rollout's current generation reaches this phase.
     async fn until(&self, phase: &str) {
-        let mut last = Value::Null;
-        for _ in 0..600 {
-            tokio::time::sleep(Duration::from_secs(1)).await;
-            last = self.send("GET", ROLLOUT, &Value::Null).await;
-            let (status, generation) = (&last["status"], &last["metadata"]["generation"]);
-            if status["observedGeneration"] == *generation && status["phase"] == phase {
-                return;
-            }
-        }
-        let refused = &self.authorizer.seen().refused;
-        panic!("never {phase}: {:#}; refused: {refused:#?}", last["status"]);
+        let reached = |it: &Value| {
+            it["status"]["observedGeneration"] == it["metadata"]["generation"]
+                && it["status"]["phase"] == phase
+        };
+        self.wait(ROLLOUT, &format!("never {phase}"), reached).await;
     }
 
     /// Changes a Deployment that has an autoscaler, and returns the path of its Rollout with this strategy.
@@ -182,16 +177,21 @@ impl Stage {
     }
 
     async fn until_it(&self, path: &str, what: impl Fn(&Value) -> bool) {
-        let mut last = Value::Null;
-        for _ in 0..600 {
-            tokio::time::sleep(Duration::from_secs(1)).await;
-            last = self.send("GET", path, &Value::Null).await;
-            if what(&last) {
-                return;
-            }
+        self.wait(path, path, what).await;
+    }
+
+    async fn wait(&self, path: &str, failure: &str, holds: impl Fn(&Value) -> bool) {
+        let second = Duration::from_secs(1);
+        // The operator gets to see the last write first.
+        tokio::time::sleep(second).await;
+        let held = tokio_clock::poll(599 * second, second, async || {
+            let object = self.send("GET", path, &Value::Null).await;
+            holds(&object).then_some(()).ok_or(object)
+        });
+        if let Err(last) = held.await {
+            let refused = &self.authorizer.seen().refused;
+            panic!("{failure}: {:#}; refused: {refused:#?}", last["status"]);
         }
-        let refused = &self.authorizer.seen().refused;
-        panic!("{path}: {:#}; refused: {refused:#?}", last["status"]);
     }
 
     async fn delete_rollout(&self, rollout: &str) {

@@ -14,6 +14,7 @@ use release::model::{
 use release::settings::{ClusterSettings, ReleaseTimings};
 use release::{Call, Caller, ErrorCode, ReleaseSettings};
 use server::{Database, Fleet, Releases, ServiceError};
+use support::tokio_clock;
 use tokio::task::JoinHandle;
 
 pub(crate) use cluster::{Interference, TestCluster, is_review, is_write};
@@ -135,15 +136,11 @@ impl Rig {
         id: &str,
         reached: impl Fn(&ReleaseView) -> bool,
     ) -> ReleaseView {
-        let start = tokio::time::Instant::now();
-        loop {
+        let release = tokio_clock::poll(PATIENCE, Duration::from_millis(100), async || {
             let release = self.releases.release(&caller(), id).await.unwrap();
-            if reached(&release) {
-                return release;
-            }
-            assert!(start.elapsed() < PATIENCE, "the release is stuck: {:?}", release.targets);
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
+            if reached(&release) { Ok(release) } else { Err(release.targets) }
+        });
+        release.await.unwrap_or_else(|targets| panic!("the release is stuck: {targets:?}"))
     }
 
     /// Waits until every target has this reason.
@@ -238,12 +235,7 @@ pub(crate) fn edited(request: LaunchRequest, from: &str, to: &str) -> LaunchRequ
 }
 
 pub(crate) async fn eventually<T>(what: &str, mut check: impl AsyncFnMut() -> Option<T>) -> T {
-    let start = tokio::time::Instant::now();
-    loop {
-        if let Some(value) = check().await {
-            return value;
-        }
-        assert!(start.elapsed() < PATIENCE, "timed out waiting for {what}");
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+    let attempt = async || check().await.ok_or(());
+    let value = tokio_clock::poll(PATIENCE, Duration::from_millis(50), attempt);
+    value.await.unwrap_or_else(|()| panic!("timed out waiting for {what}"))
 }

@@ -9,9 +9,9 @@ use fantoccini::wd::WebDriverCompatibleCommand;
 use fantoccini::{Client, ClientBuilder, Locator};
 use hyper_util::client::legacy::connect::HttpConnector;
 use serde_json::{Value, json};
+use support::tokio_clock;
 use tempfile::TempDir;
 use tokio::process::{Child, Command};
-use tokio::time::{Instant, sleep};
 
 use super::{Site, program};
 use crate::harness::eventually;
@@ -117,14 +117,11 @@ impl Browser {
     }
 
     pub(super) async fn until(&self, condition: &str) {
-        let start = Instant::now();
         let condition = format!("document.readyState == 'complete' && !!({condition})");
-        while !self.try_eval(&condition).await.is_ok_and(|met| met == true) {
-            if start.elapsed() > PATIENCE {
-                let text = self.eval("document.body.innerText").await;
-                panic!("never true: {condition}\n{text}\n{:?}", self.console().await);
-            }
-            sleep(Duration::from_millis(100)).await;
+        let holds = async || self.try_eval(&condition).await.is_ok_and(|met| met == true);
+        if !tokio_clock::within(PATIENCE, Duration::from_millis(100), holds).await {
+            let text = self.eval("document.body.innerText").await;
+            panic!("never true: {condition}\n{text}\n{:?}", self.console().await);
         }
     }
 

@@ -8,6 +8,7 @@ use kube::Client;
 use scenarios::env::{Env, Kind};
 use serde_json::{Value, json};
 use simulation::{Harness, Operator, send, wait_for};
+use support::tokio_clock;
 
 pub(crate) const NAMESPACE: &str = "shop";
 pub(crate) const MARK: &str = "rollouts.kruise.io/in-progressing";
@@ -107,15 +108,13 @@ impl Stage {
         claim: &str,
         what: impl Fn(&Value) -> bool,
     ) -> Value {
-        let mut last = Value::Null;
-        for _ in 0..600 {
-            last = self.get(path).await;
-            if what(&last) {
-                return last;
-            }
-            tokio::time::sleep(Duration::from_millis(500)).await;
-        }
-        panic!("never {claim}: {path}: {last:#}");
+        let attempt = async || {
+            let object = self.get(path).await;
+            if what(&object) { Ok(object) } else { Err(object) }
+        };
+        let found =
+            tokio_clock::poll(Duration::from_secs(300), Duration::from_millis(500), attempt);
+        found.await.unwrap_or_else(|last| panic!("never {claim}: {path}: {last:#}"))
     }
 
     /// How many Pods run this image.
