@@ -1,5 +1,7 @@
 //! `docs/reference/commands.md`: every command with its arguments.
 
+use std::collections::BTreeSet;
+
 use clap::Command;
 
 use super::argument::{Argument, lists};
@@ -59,12 +61,17 @@ fn section(command: &Command, shared: &[Argument]) -> Vec<String> {
     }
     // The heading names the positional arguments.
     let common = common.iter().filter(|it| it.name.starts_with('-'));
-    let mut common: Vec<String> = common.map(reference).collect();
-    common.dedup();
+    let mut seen = BTreeSet::new();
+    let common: Vec<String> = common.map(reference).filter(|it| seen.insert(it.clone())).collect();
     if !common.is_empty() {
         summary += &format!(" Takes {}.", common.join(", "));
     }
-    [vec![format!("## `{usage}`"), summary], lists(&own)].concat()
+    // Only the shared groups are headings, so that a link to one is unambiguous.
+    let own = lists(&own).into_iter().map(|text| match text.strip_prefix("### ") {
+        Some(group) => format!("**{group}**"),
+        None => text,
+    });
+    [format!("## `{usage}`"), summary].into_iter().chain(own).collect()
 }
 
 /// A shared flag's name, or a link to its group.
