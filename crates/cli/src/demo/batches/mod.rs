@@ -2,7 +2,6 @@
 
 mod picture;
 
-use ::view::pod::PodHealth;
 use cluster::{Clock, Front};
 use resources::rollout::names::IN_PROGRESSING;
 use serde_json::{Value, json};
@@ -14,6 +13,7 @@ use verbs::find::find;
 use verbs::name::{NamedKind, RolloutName};
 use verbs::observe::Observation;
 use verbs::{Session, resource};
+use view::pod::PodHealth;
 use view::wait::{Goal, WaitState};
 
 use super::printer::DemoPrinter;
