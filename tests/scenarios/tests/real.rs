@@ -11,7 +11,7 @@
 //! commas between them: then each scenario takes the next of these, and there is one for each.
 //!
 //! `SLUICE_SCENARIOS_SERVICES=127.0.0.1:PORT` serves the fake services there. The operator then needs the flags
-//! in `xtask/src/real/services.rs`.
+//! in `xtask/src/processes/services.rs`.
 //!
 //! Where no manager of Kruise runs, its definitions are installed, and its controllers run in here for as
 //! long as the scenarios do.

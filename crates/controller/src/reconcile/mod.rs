@@ -26,7 +26,7 @@ mod statefulset_rollout;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use detached::{Detached, Finished};
+pub(crate) use detached::Finished;
 
 /// The result of a reconcile.
 pub(crate) struct Reconciled {
