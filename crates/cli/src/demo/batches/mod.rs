@@ -144,8 +144,9 @@ pub(super) async fn observe(
     let poll = Observation::at(session, &found, &[goal]).await?;
     let view = RolloutView::of(&RolloutFacts::fetch(session, found.raw).await?);
     // A goal can be reached while Pods still come and go, whose numbers would not add up.
-    let is_settled =
-        pods(&view).all(|it| it.ready) && pods(&view).count() == view.summary.replicas as usize;
+    let is_settled = pods(&view).all(|it| it.ready)
+        && pods(&view).count() == view.summary.replicas as usize
+        && view.summary.ready_replicas >= i64::from(view.summary.replicas);
     let verdict = match poll.verdict {
         WaitState::Reached(what) if !is_settled => WaitState::Waiting(what),
         other => other,

@@ -3,6 +3,7 @@
 use cluster::Clock;
 use verbs::Session;
 use verbs::change::RolloutVerb;
+use view::state::RolloutState;
 use view::wait::{Goal, WaitState};
 
 use super::batches::{self, NAME};
@@ -93,11 +94,9 @@ impl Story<'_> {
             Scene::ReleaseBad => {
                 let poll = async || {
                     let view = batches::view(session).await?;
-                    let state = if batches::has_crash(&view) {
-                        WaitState::Reached
-                    } else {
-                        WaitState::Waiting
-                    };
+                    let is_stopped = batches::has_crash(&view)
+                        && matches!(view.summary.state, RolloutState::Updating(_));
+                    let state = if is_stopped { WaitState::Reached } else { WaitState::Waiting };
                     Ok((state(String::new()), view))
                 };
                 return printer.watch(out, clock, poll).await;
