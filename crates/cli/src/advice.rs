@@ -72,8 +72,8 @@ fn for_missing(missing: &Missing) -> String {
 mod tests {
     use std::time::Duration;
 
-    use cluster::Kind;
     use cluster::wire::SendError;
+    use objects::Kind;
     use verbs::error::SearchScope;
 
     use super::*;

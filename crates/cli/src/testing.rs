@@ -4,8 +4,8 @@ use std::io;
 use std::sync::{Arc, Mutex};
 
 use clap::{Args, Command};
-use cluster::Front;
 use fakeapi::FakeApi;
+use objects::Front;
 use serde_json::json;
 use verbs::commands::Commands;
 use verbs::error::Rejection;

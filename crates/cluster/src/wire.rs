@@ -19,9 +19,6 @@ use crate::error::Error;
 /// The request timeout. Without it a hanging request would block its rollout forever.
 pub const TIME_OUT: Duration = Duration::from_secs(10);
 
-/// Our name in `managedFields`.
-pub const FIELD_MANAGER: &str = "sluice";
-
 /// The content type of a request body.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Content {

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 
-use cluster::{ApiClient, Caches, Clock, Front, KruiseManager, Leadership, Subject, Trigger};
+use cluster::{ApiClient, Caches, Clock, KruiseManager, Leadership, Trigger};
 use jiff::{SignedDuration, Timestamp};
 use kube::Client;
+use objects::{Front, Subject};
 use tokio::sync::{Notify, watch};
 
 use crate::gates::Gates;

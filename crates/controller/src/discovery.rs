@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use cluster::backoff::Backoff;
-use cluster::readings::Reading;
-use cluster::{Front, Subject};
+use cluster::cache::readings::Reading;
 use consul::{Consul, HealthWatch, QueryError, ServiceHealth, ServiceKey};
 use futures::stream::{self, AbortHandle, BoxStream, SelectAll, Stream, StreamExt};
 use jiff::SignedDuration;
+use objects::{Front, Subject};
 use tracing::warn;
 
 use crate::{Context, Inbox};

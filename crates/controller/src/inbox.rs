@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use cluster::Subject;
+use objects::Subject;
 use tokio::sync::mpsc;
 
 /// The subjects that were reconciled or deleted, for a task that talks to a system outside the cluster.
@@ -48,7 +48,7 @@ impl InboxSender {
 
 #[cfg(test)]
 mod tests {
-    use cluster::{Front, Key};
+    use objects::{Front, Key};
 
     use super::*;
 

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::Subject;
 use cluster::observe::checks::Wanted;
 use engine::analysis::{Answer, Pod, Spec, Step, Variables, judge, needs_answer};
 use engine::checks::{Reading, Watch};
 use futures::FutureExt;
 use futures::stream::{FuturesUnordered, StreamExt};
 use jiff::Timestamp;
+use objects::Subject;
 use prometheus::{History, Question, Sources, latest_look, next_look_due};
 use tokio::sync::Notify;
 use tracing::warn;

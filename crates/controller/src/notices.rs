@@ -6,9 +6,10 @@
 
 use std::time::Duration;
 
-use cluster::events::is_named_for;
-use cluster::{Event, Regarding, Subject};
+use cluster::act::events::is_named_for;
+use cluster::{Event, Regarding};
 use engine::world::Uid;
+use objects::Subject;
 use resources::StoredNotice;
 
 use crate::outbox::{Outbox, Ticket};

@@ -5,8 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cluster::Subject;
 use jiff::Timestamp;
+use objects::Subject;
 
 /// Subjects that are due, now or later.
 #[derive(Debug, Default)]
@@ -76,7 +76,7 @@ impl Queue {
 
 #[cfg(test)]
 mod tests {
-    use cluster::{Front, Key};
+    use objects::{Front, Key};
 
     use super::*;
 

@@ -8,14 +8,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cluster::observe::orphans::{Orphan, orphans};
-use cluster::{
-    ApiClient, Clock, Event, Events, Front, KruiseManager, Leadership, Subject, Trigger,
-};
+use cluster::{ApiClient, Clock, Event, Events, KruiseManager, Leadership, Trigger};
 use engine::event::EventReason;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt};
 use jiff::{SignedDuration, Timestamp};
+use objects::{Front, Subject};
 use thiserror::Error;
 use tokio::sync::watch;
 use tracing::{info, warn};

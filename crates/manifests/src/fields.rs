@@ -4,9 +4,9 @@
 
 use std::sync::LazyLock;
 
-use cluster::Kind;
 use k8s_openapi::api::apps::v1::{DaemonSetSpec, DeploymentSpec, StatefulSetSpec};
 use k8s_openapi::api::policy::v1::PodDisruptionBudgetSpec;
+use objects::Kind;
 use resources::structural::{check_field, suggestion};
 use resources::update_rules::{ANNOTATIONS, UpdateRules};
 use resources::{Finding, FindingKind, Severity};

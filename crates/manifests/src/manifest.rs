@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use cluster::Front;
+use objects::Front;
 use resources::locate::{Located, Position};
 use serde_json::Value;
 

@@ -1,7 +1,7 @@
 //! What one object is, from a file or a cluster.
 
-use cluster::cached::CachedBudget;
-use cluster::{Front, Kind};
+use objects::cached::CachedBudget;
+use objects::{Front, Kind};
 use resources::checks;
 use resources::rollout::{Version, to_stored};
 use serde::Deserialize;

@@ -1,7 +1,7 @@
 //! The objects of all files, and how they belong together.
 
-use cluster::cached::CachedBudget;
-use cluster::{Front, Kind};
+use objects::cached::CachedBudget;
+use objects::{Front, Kind};
 use serde_json::Value;
 
 use crate::fields;

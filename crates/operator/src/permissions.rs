@@ -8,7 +8,7 @@
 //! that, so they are not listed.
 
 use crate::{certificates, registration};
-use cluster::elector;
+use cluster::lease::elector;
 use resources::rollout::names::KRUISE_LEASE;
 use serde_json::{Value, json};
 
@@ -307,7 +307,7 @@ pub const TRAFFIC_LOOKUPS: &[Rule] = &[
         group: "",
         resource: "configmaps",
         verbs: &["list", "watch"],
-        name: Some(cluster::traffic::review::SCRIPTS),
+        name: Some(objects::traffic::review::SCRIPTS),
         why: "refuse a share if OpenKruise Rollouts had a team's script for the Ingress's class",
     },
     Rule {

@@ -4,10 +4,11 @@
 //! RBAC: `list` and `watch` on the two configurations and the two CRDs.
 
 use crate::registration::{CONVERTED, NAME, Registered, mark};
-use cluster::watch::{Source, WatchUpdate, Watched, watch};
+use cluster::watch::{WatchUpdate, watch};
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt};
+use objects::source::{Source, Watched};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};

@@ -1,6 +1,6 @@
 //! What a report rests on, in sentences.
 
-use cluster::Front;
+use objects::Front;
 use resources::checks::CHECK_ANNOTATION;
 use resources::update_rules::{UPDATE_BY, UPDATE_LAST, UpdateRules};
 

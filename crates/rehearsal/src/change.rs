@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use cluster::workload::template_differs;
-use cluster::{Front, rollback};
 use manifests::Manifest;
+use objects::template::template_differs;
+use objects::{Front, rollback};
 use resources::rollout::names::{CONTROLLER_REVISION_HASH, POD_TEMPLATE_HASH};
 use resources::update_rules::ANNOTATIONS;
 use serde_json::{Value, json};

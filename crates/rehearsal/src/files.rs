@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use cluster::{Front, Kind};
 use manifests::object::{ROUTING, front, is_budget, selects, workload_kind};
 use manifests::{Manifest, ManifestSet};
+use objects::{Front, Kind};
 use serde_json::{Value, json};
 use view::kind;
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use cluster::Front;
 use manifests::{Manifest, ManifestSet};
+use objects::Front;
 use verbs::name::{NamedKind, RolloutName};
 use verbs::{Session, group};
 

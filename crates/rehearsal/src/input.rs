@@ -1,8 +1,8 @@
 //! What is rehearsed, checked as far as that needs no cluster.
 
-use cluster::Front;
 use manifests::object::workload_kind;
 use manifests::{Manifest, ManifestSet};
+use objects::Front;
 use serde_json::Value;
 use verbs::find::find;
 use verbs::name::{NamedKind, RolloutName};

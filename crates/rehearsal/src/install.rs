@@ -1,7 +1,7 @@
 //! Brings up what only the files have: an earlier version of the workload, and the rollout.
 
-use cluster::Front;
 use manifests::Manifest;
+use objects::Front;
 use simcluster::behaviour::View;
 use simcluster::object::Collection;
 

@@ -3,10 +3,10 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use cluster::kind::RevisionSource;
-use cluster::{Front, Kind};
 use jiff::Timestamp;
 use manifests::object::{ROUTING, has_routing, selects, workload_kind};
+use objects::kind::RevisionSource;
+use objects::{Front, Kind};
 use serde_json::Value;
 use verbs::commands::Commands;
 use verbs::session::escaped;

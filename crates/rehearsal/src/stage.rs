@@ -3,11 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::{Front, Leadership};
+use cluster::Leadership;
 use controller::ControllerSettings;
 use jiff::{SignedDuration, Timestamp};
 use kube::Client;
 use manifests::object::{ROUTING, has_routing, workload_kind};
+use objects::Front;
 use resources::checks::CHECK_ANNOTATION;
 use serde_json::{Value, json};
 use simcluster::behaviour::View;
@@ -60,7 +61,7 @@ impl<'a> Stage<'a> {
         let objects = members.iter().flat_map(|it| &it.files.neighbours).map(|it| &it.object);
         let mut kinds =
             objects.chain(live.iter().flat_map(|it| &it.objects)).filter_map(workload_kind);
-        let is_kruise = |kind: cluster::Kind| kind.facts().source.definition.is_some();
+        let is_kruise = |kind: objects::Kind| kind.facts().source.definition.is_some();
         let thrift = thrift(rehearsal);
         // The live cluster may be an embedded one of the same seed, whose UIDs would come again.
         let own_seed = if live.is_some() { !seed } else { seed };

@@ -1,6 +1,6 @@
 //! Turns what was seen during a run into its report.
 
-use cluster::cached::CachedBudget;
+use objects::cached::CachedBudget;
 use serde::Deserialize;
 use serde_json::Value;
 use simcluster::behaviour::View;

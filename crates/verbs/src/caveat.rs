@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use cluster::scheduling::{self, CachedNode};
 use engine::front::rollout::ACCEPT_LOST_NODES;
 use engine::reason::Reason;
+use objects::node::CachedNode;
+use objects::scheduling;
 use resources::progress::RolloutProgress;
 use resources::update_rules::{GROUP, UPDATE_BY, UpdateRules};
 use serde::Deserialize;

@@ -3,8 +3,8 @@
 //! An error prints what happened, in words that suit any caller. Advice about flags and commands is for the
 //! command line to add, from the error's data.
 
-use cluster::Kind;
 use cluster::wire::SendError;
+use objects::Kind;
 use thiserror::Error;
 use view::kind;
 

@@ -1,7 +1,7 @@
 //! Resolves a name to a rollout: by kind and name, by name alone, or by the workload that it manages.
 
-use cluster::Front;
 use futures::join;
+use objects::Front;
 use resources::progress::{RolloutProgress, StatefulsetRolloutProgress, Stranded};
 use resources::rollout::{Rollout, WorkloadRef};
 use serde_json::Value;
@@ -176,7 +176,7 @@ pub fn owning_rollout(release: &Value) -> Option<&str> {
 /// The rollout that manages a workload.
 async fn by_workload(
     session: &Session,
-    kind: cluster::Kind,
+    kind: objects::Kind,
     name: &str,
 ) -> Result<FoundRollout, VerbError> {
     let namespace = session.namespace.as_str();
@@ -188,7 +188,7 @@ async fn by_workload(
             rollouts.push(FoundRollout::new(Front::Rollout, session, raw));
         }
     }
-    if kind == cluster::Kind::StatefulSet {
+    if kind == objects::Kind::StatefulSet {
         for raw in all(session, Front::StatefulsetRollout, Some(namespace)).await? {
             let rollout: resources::statefulset_rollout::StatefulsetRollout =
                 decoded(&raw, "statefulsetrollout")?;

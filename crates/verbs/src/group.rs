@@ -1,6 +1,6 @@
 //! The rollouts that share a `sluice.dev/group`.
 
-use cluster::Front;
+use objects::Front;
 use resources::group::GroupStatus;
 use resources::update_rules::GROUP;
 use serde::Deserialize;

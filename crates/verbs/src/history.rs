@@ -1,7 +1,7 @@
 //! The revisions of a rollout's workload, and the recorded releases of a Rollout.
 
-use cluster::Front;
 use jiff::Timestamp;
+use objects::Front;
 use resources::rollout::RolloutHistory;
 use resources::rollout::names::ROLLOUT_NAME;
 use serde::Serialize;

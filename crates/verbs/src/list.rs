@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use cluster::{Front, Kind};
 use futures::join;
+use objects::{Front, Kind};
 use resources::rollout::{BatchRelease, Rollout, WorkloadRef};
 use serde_json::Value;
 use view::{ListedRollout, Summary, kind};
@@ -84,9 +84,9 @@ async fn matching(
     session.list(&path, front.plural()).await
 }
 
-fn key_of(raw: &Value) -> cluster::Key {
+fn key_of(raw: &Value) -> objects::Key {
     let text = |field: &str| raw["metadata"][field].as_str().unwrap_or_default();
-    cluster::Key::new(text("namespace"), text("name"))
+    objects::Key::new(text("namespace"), text("name"))
 }
 
 /// Namespace, kind and name of a workload.

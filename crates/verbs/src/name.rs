@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use cluster::Kind;
+use objects::Kind;
 use view::kind;
 
 /// A user's name for a rollout: `NAME` or `TYPE/NAME`.

@@ -1,11 +1,11 @@
 //! One poll of a rollout, for callers that wait.
 
 use cluster::observe::batch_release::progress_deadline;
-use cluster::{Front, Kind};
 use engine::front::rollout::ConditionKind;
 use engine::front::statefulset_rollout::Phase;
 use engine::health_check;
 use engine::world::Pod;
+use objects::{Front, Kind};
 use resources::progress::RolloutProgress;
 use resources::rollout::{BatchRelease, Rollout, WorkloadRef};
 use view::state::RolloutState;

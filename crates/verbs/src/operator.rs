@@ -1,6 +1,6 @@
 //! Whether the operator is silent, by its Lease.
 
-use cluster::elector;
+use cluster::lease::elector;
 use cluster::lease::{Durations, LeaseRecord};
 use jiff::Timestamp;
 use serde_json::Value;

@@ -13,10 +13,11 @@
 
 use std::collections::BTreeMap;
 
-use cluster::ownership::{self, COMMAND_MANAGER};
-use cluster::{Kind, rollback};
+use cluster::act::borrowed;
 use engine::rejection::Rejection;
 use jiff::Timestamp;
+use objects::ownership::COMMAND_MANAGER;
+use objects::{Kind, rollback};
 use resources::rollout::names::PAUSED;
 use serde_json::{Value, json};
 use view::kind;
@@ -87,7 +88,7 @@ impl PatchRequest {
         {
             // The verb has taken effect. If this fails, the operator gives the fields back.
             let _ =
-                ownership::give_back(session.client(), title, path, before, written.clone()).await;
+                borrowed::give_back(session.client(), title, path, before, written.clone()).await;
         }
         Ok(written)
     }
@@ -217,7 +218,7 @@ pub fn abort(
     rejection: Option<&Rejection>,
 ) -> Result<PatchRequest, VerbError> {
     let body =
-        cluster::workload::hand_back::abort(workload.kind, &workload.raw, template, rejection)
+        objects::workload::hand_back::abort(workload.kind, &workload.raw, template, rejection)
             .map_err(|source| Failed::Undecodable { object: workload.title(), source })?;
     Ok(PatchRequest::of_workload(workload, PatchFormat::Merge, body))
 }

@@ -1,6 +1,6 @@
 //! Reads objects; workloads in whichever API version the cluster serves.
 
-use cluster::Kind;
+use objects::Kind;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use view::kind::word;

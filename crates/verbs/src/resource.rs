@@ -1,6 +1,6 @@
 //! Names and API paths of the served resources.
 
-use cluster::Front;
+use objects::Front;
 
 /// The kind as kubectl writes it before a name.
 pub fn word(front: Front) -> &'static str {

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use cluster::Clock;
-use cluster::ownership::COMMAND_MANAGER;
 use cluster::wire::{self, ApiResponse, Content, SendError};
 use http::Method;
 use jiff::Timestamp;
 use kube::Client;
+use objects::ownership::COMMAND_MANAGER;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
 

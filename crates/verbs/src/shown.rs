@@ -1,6 +1,6 @@
 //! A rollout as one person saw it, for callers that show it first and act later.
 
-use cluster::rollback::{ROLLOUT_TEMPLATE, WORKLOAD_TEMPLATE};
+use objects::template::{ROLLOUT_TEMPLATE, WORKLOAD_TEMPLATE};
 use resources::checks::{CHECK_ANNOTATION, CheckSpec, RolloutCheck};
 use resources::progress::RolloutProgress;
 use serde_json::{Value, json};

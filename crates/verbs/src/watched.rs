@@ -1,10 +1,10 @@
 //! What a look at a rollout's metrics needs from the cluster: its RolloutCheck, and its step with the Pods.
 
-use cluster::Front;
 use cluster::observe::checks::{Calls, calls, lacks_pods};
 use engine::analysis::{Look, Pod, Spec, Step, Variables, Verdict};
 use engine::checks::{CheckStatus, Reading, State, Watch};
 use jiff::Timestamp;
+use objects::Front;
 use serde_json::Value;
 
 use crate::facts::StatefulsetRolloutFacts;

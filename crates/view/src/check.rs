@@ -1,10 +1,10 @@
 //! The checks of a rollout's current or last step.
 
-use cluster::Front;
 use engine::analysis::Verdict;
 use engine::checks::{CheckStatus, State};
 use jiff::{SignedDuration, Timestamp};
 use kube::core::ObjectMeta;
+use objects::Front;
 use serde::{Serialize, Serializer};
 
 use crate::age::{age, span};

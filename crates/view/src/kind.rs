@@ -1,6 +1,6 @@
-//! Workload kinds as users write them. The kinds themselves are listed in [`cluster::kind`].
+//! Workload kinds as users write them. The kinds themselves are listed in [`objects::kind`].
 
-use cluster::Kind;
+use objects::Kind;
 use resources::rollout::WorkloadRef;
 use serde_json::Value;
 

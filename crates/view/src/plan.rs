@@ -1,8 +1,8 @@
 //! The steps of a release: their sizes in Pods, their pauses and their state.
 
-use cluster::Kind;
 use engine::front::Style;
 use engine::quantity::step_size;
+use objects::Kind;
 use resources::progress::{BatchReleaseProgress, Share};
 use resources::rollout::{PlanError, Rollout, StepPause, StepPlan};
 use serde::Serialize;

@@ -1,8 +1,8 @@
 //! The revision that `onFailure` or an abort took back, as a rollout's status shows it.
 
-use cluster::rollback::rejected;
-use cluster::workload::template_fingerprint;
 use engine::rejection::Rejection;
+use objects::rollback::rejected;
+use objects::template::template_fingerprint;
 use resources::rejection::RejectedStatus;
 use serde::Deserialize;
 use serde_json::Value;

@@ -1,6 +1,6 @@
 //! What a summary reads of a workload.
 
-use cluster::Kind;
+use objects::Kind;
 use resources::rejection;
 use resources::rollout::names::{ABORTED, CONTROL_INFO, IN_PROGRESSING};
 use resources::statefulset_rollout::pod_version;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::Front;
 use kube::Client;
+use objects::Front;
 use serde_json::{Value, json};
 use simcluster::cluster::{Options, SimCluster};
 use support::tokio_clock;

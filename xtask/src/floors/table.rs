@@ -67,7 +67,7 @@ pub(crate) const MODULE_ORDER: &[(&str, &[&str])] = &[
 pub(crate) const FLOORS: &[Floor] = &[
     Floor {
         name: "sluice",
-        floor: 5,
+        floor: 7,
         holds: "the sluice binary: one file per command",
         must_not_reach: &["aws-lc-rs", "openssl"],
         must_not_name: &[],
@@ -75,7 +75,7 @@ pub(crate) const FLOORS: &[Floor] = &[
     },
     Floor {
         name: "operator",
-        floor: 4,
+        floor: 6,
         holds: "the process around the loop: flags, certificates, lease, health, manifests",
         must_not_reach: &["simcluster", "aws-lc-rs", "openssl"],
         // Decisions are made below.
@@ -84,7 +84,7 @@ pub(crate) const FLOORS: &[Floor] = &[
     },
     Floor {
         name: "rehearsal",
-        floor: 4,
+        floor: 6,
         holds: "the whole operator on the embedded cluster, on a virtual clock",
         must_not_reach: &["clap", "aws-lc-rs", "openssl"],
         must_not_name: &[],
@@ -101,7 +101,7 @@ pub(crate) const FLOORS: &[Floor] = &[
     },
     Floor {
         name: "server",
-        floor: 4,
+        floor: 6,
         holds: "the release server: store, clusters, access, HTTP API, page",
         must_not_reach: &["controller", "simcluster", "clap", "aws-lc-rs", "openssl"],
         must_not_name: &[],
@@ -109,7 +109,7 @@ pub(crate) const FLOORS: &[Floor] = &[
     },
     Floor {
         name: "release",
-        floor: 3,
+        floor: 5,
         holds: "pure decisions about releases over many clusters",
         must_not_reach: &[
             "kube-client",
@@ -125,7 +125,7 @@ pub(crate) const FLOORS: &[Floor] = &[
     },
     Floor {
         name: "controller",
-        floor: 3,
+        floor: 5,
         holds: "the loop over an ordered queue, the admission service",
         must_not_reach: &["clap", "axum", "simcluster", "aws-lc-rs"],
         must_not_name: &["hyper", "hyper-util", "rustls", "tokio-rustls"],
@@ -133,19 +133,43 @@ pub(crate) const FLOORS: &[Floor] = &[
     },
     Floor {
         name: "verbs",
-        floor: 3,
+        floor: 5,
         holds: "what users do with rollouts: find, view, approve, pause, undo, abort",
         must_not_reach: &["clap", "axum", "simcluster", "aws-lc-rs"],
         must_not_name: &[],
         must_not_say: &["println!", "print!", "std::io", "std::env", "std::process"],
     },
     Floor {
+        name: "manifests",
+        floor: 4,
+        holds: "manifests as lint, plan and rehearse read them",
+        must_not_reach: &["kube-client", "kube-runtime", "tokio", "hyper", "axum"],
+        must_not_name: &[],
+        must_not_say: IMPURE,
+    },
+    Floor {
+        name: "view",
+        floor: 3,
+        holds: "the one summary of a rollout",
+        must_not_reach: &["kube-client", "kube-runtime", "tokio", "hyper", "axum"],
+        must_not_name: &[],
+        must_not_say: IMPURE,
+    },
+    Floor {
         name: "cluster",
-        floor: 2,
+        floor: 3,
         holds: "observe and act: watches, caches, evictions, events, lease",
         must_not_reach: &["axum", "clap", "simcluster", "aws-lc-rs"],
         must_not_name: &[],
         must_not_say: &["std::net", "tokio::net", "std::env"],
+    },
+    Floor {
+        name: "objects",
+        floor: 2,
+        holds: "objects as values: kinds, workload adapters, ownership, routes",
+        must_not_reach: &["kube-client", "kube-runtime", "tokio", "hyper", "axum"],
+        must_not_name: &[],
+        must_not_say: IMPURE,
     },
     Floor {
         name: "bedrock",

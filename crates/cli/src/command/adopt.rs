@@ -1,7 +1,7 @@
 //! `sluice adopt`: puts an existing StatefulSet under a StatefulsetRollout.
 
-use cluster::Kind;
 use engine::quantity::Percent;
+use objects::Kind;
 use verbs::change::adopt::{AdoptOptions, adopt};
 use verbs::name::{NamedKind, RolloutName};
 

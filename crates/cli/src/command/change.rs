@@ -49,8 +49,8 @@ pub(crate) async fn run(
 #[cfg(test)]
 mod tests {
 
-    use cluster::Front;
     use fakeapi::{FakeApi, rollout};
+    use objects::Front;
     use serde_json::{Value, json};
     use verbs::resource;
 

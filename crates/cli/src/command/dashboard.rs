@@ -5,8 +5,9 @@ use std::future::pending;
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 
-use cluster::{Clock, Front};
+use cluster::Clock;
 use futures::future::{join, join_all};
+use objects::Front;
 use process::http_server::HttpServer;
 use release::settings::ReleaseTimings;
 use serde_json::json;

@@ -2,9 +2,10 @@
 
 mod events;
 
-use cluster::{Clock, Front};
+use cluster::Clock;
 use engine::front::rollout;
 use jiff::Timestamp;
+use objects::Front;
 use resources::rollout::BatchRelease;
 use resources::slack::SLACK_FAILING;
 use resources::statefulset_rollout::NOT_CALLED_BACK;

@@ -134,9 +134,9 @@ fn print_data(rows: &[ListedRollout], flags: &ListArgs, out: &mut Out) -> std::i
 #[cfg(test)]
 mod tests {
 
-    use cluster::Front;
     use fakeapi::web::{deployment_done, healthy, rollout_at};
     use fakeapi::{FakeApi, noon};
+    use objects::Front;
     use serde_json::{Value, json};
     use verbs::resource;
 

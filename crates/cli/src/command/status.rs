@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use cluster::Front;
 use engine::analysis::Verdict;
 use jiff::Timestamp;
+use objects::Front;
 use serde::Serialize;
 use server::http::printable;
 use tokio::time::Instant;

@@ -1,6 +1,6 @@
 //! Prepares the cluster for a demo: installs the CRDs and waits for the webhook.
 
-use cluster::Front;
+use objects::Front;
 use serde_json::Value;
 use tokio::time::Instant;
 use verbs::{Session, VerbError, resource};

@@ -1,6 +1,6 @@
 //! A rollout in one line, for lists of changes.
 
-use cluster::Front;
+use objects::Front;
 use server::http::printable;
 use verbs::resource;
 use view::Summary;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use cluster::Front;
 use jiff::Timestamp;
+use objects::Front;
 use view::age::age;
 use view::warning::Warning;
 use view::{Activity, ListedRollout};

@@ -1,7 +1,7 @@
 //! Renders a Rollout.
 
-use cluster::Front;
 use jiff::Timestamp;
+use objects::Front;
 use verbs::detail::rollout::RolloutView;
 use view::Activity;
 

@@ -1,7 +1,7 @@
 //! Renders the checks of a rollout's step, for `get` and `describe`.
 
-use cluster::Front;
 use jiff::Timestamp;
+use objects::Front;
 use resources::checks::CheckReport;
 use view::age::age;
 use view::check::CheckView;

@@ -45,7 +45,7 @@ mod tests {
 
     use super::*;
 
-    use cluster::Kind;
+    use objects::Kind;
     use resources::rollout::StepPlan;
     use view::plan::{steps, targets};
     use view::state::RolloutState;

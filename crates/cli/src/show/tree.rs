@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use cluster::Front;
 use engine::front::statefulset_rollout::Phase;
 use jiff::Timestamp;
+use objects::Front;
 use verbs::detail::rules::RulesView;
 use verbs::detail::statefulset_rollout::StatefulsetRolloutView;
 use verbs::detail::workload::{BudgetView, PodView, RevisionView};

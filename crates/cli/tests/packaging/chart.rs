@@ -180,7 +180,7 @@ fn the_server_is_told_of_the_operators_lease_and_may_get_only_that() {
     assert!(settings.contains("operatorNamespace: ops"), "{settings}");
     let role = find(&chart, "Role", "sluice-api-lease");
     assert_eq!(role["metadata"]["namespace"], "ops");
-    assert_eq!(role["rules"][0]["resourceNames"], json!([cluster::elector::NAME]));
+    assert_eq!(role["rules"][0]["resourceNames"], json!([cluster::lease::elector::NAME]));
 }
 
 #[test]

@@ -4,6 +4,7 @@
 
 use engine::checkpoint::Checkpoint;
 use engine::world::Uid;
+use objects::subject::Subject;
 use resources::checkpoint::{ANNOTATION, text};
 use resources::rejection::{self, Record};
 use resources::step_check::{NOTE_ANNOTATION, SKIP_ANNOTATION};
@@ -11,9 +12,8 @@ use serde_json::{Value, json};
 
 use super::work::{ActionRun, Object};
 use super::{ApiClient, Proceed};
+use crate::cache::pending::PendingWrites;
 use crate::error::Error;
-use crate::pending::PendingWrites;
-use crate::subject::Subject;
 
 /// Writes `checkpoint` if the rollout is still at this resourceVersion, and returns the write for tracking.
 ///

@@ -3,8 +3,8 @@
 use engine::front::batch_release::Action;
 
 use super::work::ActionRun;
-use crate::autoscaler::{self, Hold};
-use crate::caches::Caches;
+use crate::act::autoscaler::{self, Hold};
+use crate::cache::Caches;
 use crate::error::Error;
 use crate::observe::batch_release::Observed;
 

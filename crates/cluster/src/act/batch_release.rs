@@ -18,6 +18,13 @@ use engine::world::{ApplyRefused, Strategy};
 use futures::future::join_all;
 use http::Method;
 use kube::{Client, ResourceExt};
+use objects::cached::{CachedPod, CachedReplicaSet};
+use objects::subject::{Front, Subject};
+use objects::workload::replica_sets::{self, NAMES};
+use objects::workload::{
+    HoldChoice, TakeoverParams, extra_status_patch, lowered_min_ready, pause_patch,
+    raised_min_ready, surge_patch, window_patch,
+};
 use resources::rollout::names::{
     BATCH_ID, BATCH_RELEASE_FINALIZER, CONTROLLER_REVISION_HASH, NO_NEED_UPDATE, ROLLOUT_ID,
 };
@@ -27,18 +34,11 @@ use tracing::warn;
 
 use super::work::{ActionRun, Object, managed, patch, patch_spec};
 use super::{ActReport, ApiClient, Proceed, autoscalers, canary};
-use crate::cached::{CachedPod, CachedReplicaSet};
-use crate::caches::Caches;
-use crate::disrupt::Removal;
+use crate::act::disrupt::Removal;
+use crate::cache::Caches;
 use crate::error::Error;
 use crate::observe::batch_release::{LiveWorkload, Observed};
-use crate::subject::{Front, Subject};
 use crate::wire::{self, ApiRequest, Content};
-use crate::workload::replica_sets::{self, NAMES};
-use crate::workload::{
-    HoldChoice, TakeoverParams, extra_status_patch, lowered_min_ready, pause_patch,
-    raised_min_ready, surge_patch, window_patch,
-};
 
 /// How many Pods are labelled at once.
 const AT_ONCE: usize = 4;
@@ -392,7 +392,7 @@ async fn existing_set(
     let path = format!("{path}?labelSelector={}", labels.collect::<Vec<_>>().join(","));
     let ask = ApiRequest { verb, object: &object, method, path, content, body: None };
     let list = wire::request_json(client, &ask).await?;
-    let template = crate::cached::replica_set::fingerprint(&live.object["spec"]["template"]);
+    let template = objects::template::fingerprint(&live.object["spec"]["template"]);
     let uid = live.object["metadata"]["uid"].as_str().unwrap_or_default();
     let sets = list["items"].as_array().into_iter().flatten();
     let existing_set = sets.filter_map(|set| CachedReplicaSet::deserialize(set).ok()).find(|set| {

@@ -5,18 +5,18 @@
 use engine::mover::canary::CanaryWrite;
 use http::Method;
 use kube::Client;
+use objects::cached::meta::Meta;
+use objects::key::Key;
+use objects::kind::Kind;
+use objects::subject::WorkloadKey;
+use objects::workload::canary::copy;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::work::{ActionRun, Object, managed};
-use crate::cached::meta::Meta;
 use crate::error::Error;
-use crate::key::Key;
-use crate::kind::Kind;
 use crate::observe::batch_release::Observed;
-use crate::subject::WorkloadKey;
 use crate::wire::{self, ApiRequest, Content};
-use crate::workload::canary::copy;
 
 pub(super) async fn write(
     work: &mut ActionRun<'_>,

@@ -13,14 +13,14 @@ use engine::world::Refusal;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
+use objects::subject::WorkloadKey;
 use tokio::time::{Instant, sleep, timeout_at};
 use tracing::{Instrument, debug};
 
 use super::work::ActionRun;
 use super::{ActReport, ApiClient};
-use crate::caches::Caches;
-use crate::disrupt::{Disruption, Removal, disrupt};
-use crate::subject::WorkloadKey;
+use crate::act::disrupt::{Disruption, Removal, disrupt};
+use crate::cache::Caches;
 
 /// The longest wait for an answer before the next eviction is sent: one that does not sleep takes less.
 const ANSWER_TIMEOUT: Duration = Duration::from_millis(70);

@@ -1,14 +1,22 @@
 //! Carries out the engine's actions as API requests. One file per front.
 
+pub mod borrowed;
+mod apply;
+pub mod disrupt;
+pub mod events;
+pub mod status;
+mod spec_patch;
+pub mod autoscaler;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use engine::world::{Applied, ApplyRefused, Outcome, Refusal, Uid};
 use jiff::{SignedDuration, Timestamp};
 use kube::Client;
 
+use crate::cache::pending::PendingWrites;
 use crate::clock::Clock;
 use crate::error::Error;
-use crate::pending::PendingWrites;
 
 mod autoscalers;
 pub mod batch_release;

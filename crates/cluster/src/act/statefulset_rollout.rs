@@ -5,20 +5,20 @@
 use engine::action::{PodAction, Victim};
 use engine::rejection::Rejection;
 use engine::world::{Applied, ApplyRefused, Strategy};
+use objects::key::Key;
+use objects::kind::Kind;
+use objects::rollback;
+use objects::subject::{Front, Subject, WorkloadKey};
 use serde_json::Value;
 use tracing::warn;
 
 use super::work::{ActionRun, Object};
 use super::{ActReport, ApiClient, Proceed};
-use crate::apply::{self, ApplyResult};
-use crate::caches::Caches;
-use crate::disrupt::Removal;
-use crate::key::Key;
-use crate::kind::Kind;
+use crate::act::apply::{self, ApplyResult};
+use crate::act::disrupt::Removal;
+use crate::cache::Caches;
+use crate::cache::pending::PendingWrites;
 use crate::observe::statefulset_rollout::Observed;
-use crate::pending::PendingWrites;
-use crate::rollback;
-use crate::subject::{Front, Subject, WorkloadKey};
 
 /// Carries out `action`. `proceed` is called before each request; anything but [`Proceed::Yes`] stops
 /// the action.

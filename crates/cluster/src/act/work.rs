@@ -3,15 +3,16 @@
 
 use http::Method;
 use kube::Client;
+use objects::cached::CachedReplicaSet;
+use objects::ownership::FIELD_MANAGER;
+use objects::subject::{Subject, WorkloadKey};
 use serde_json::{Value, json};
 use tracing::{debug, info};
 
 use super::{ActReport, ApiClient, Proceed};
-use crate::cached::CachedReplicaSet;
+use crate::act::borrowed;
 use crate::error::Error;
-use crate::ownership;
-use crate::subject::{Subject, WorkloadKey};
-use crate::wire::{self, ApiRequest, Content, FIELD_MANAGER};
+use crate::wire::{self, ApiRequest, Content};
 
 /// The object to patch, with its preconditions.
 pub(super) struct Object<'a> {
@@ -75,7 +76,7 @@ pub(super) async fn patch_spec(
     generation: i64,
     body: Value,
 ) -> Result<Value, Error> {
-    let operations = crate::spec_patch::at_generation(object.uid, generation, &body);
+    let operations = crate::act::spec_patch::at_generation(object.uid, generation, &body);
     match send_patch(client, object, Content::JsonPatch, &operations).await {
         Err(Error::Refused { code: 422, .. }) => patch(client, object, body).await,
         written => written,
@@ -148,7 +149,7 @@ impl<'a> ActionRun<'a> {
         Ok(())
     }
 
-    /// Restores the revision at the path `source` with one of the patches of [`crate::rollback`], which `patch`
+    /// Restores the revision at the path `source` with one of the patches of [`objects::rollback`], which `patch`
     /// builds from the whole object and the revision. The caches keep too little of either.
     pub(super) async fn restore(
         &mut self,
@@ -169,7 +170,7 @@ impl<'a> ActionRun<'a> {
         let body = patch(&live, &revision);
         let written = send_patch(client, object, Content::JsonPatch, &body).await?;
         self.note(object.title, &written);
-        match ownership::give_back(client, name, &object.path, &live, written).await {
+        match borrowed::give_back(client, name, &object.path, &live, written).await {
             Ok(returned) => self.note(object.title, &returned),
             Err(error) => {
                 debug!(%error, "the next reconcile gives the fields back");

@@ -11,6 +11,13 @@ use engine::history::ReleaseHistory;
 use engine::reason::Reason;
 use engine::world::{Outcome, Pod, Settings, Uid};
 use jiff::SignedDuration;
+use objects::cached::meta::Meta;
+use objects::cached::{CachedPod, CachedReplicaSet};
+use objects::json::annotation;
+use objects::key::Key;
+use objects::subject::WorkloadKey;
+use objects::workload::canary::copy;
+use objects::workload::{Ownership, Snapshot, hand_back, own_availability, replica_sets};
 use resources::rollout::RolloutStatus;
 use resources::rollout::names::{CONTROL_INFO, IN_PROGRESSING};
 use resources::rollout::{self, BatchRelease};
@@ -18,15 +25,10 @@ use resources::statefulset_rollout::OWNER_ANNOTATION;
 use serde_json::{Value, json};
 
 use super::rollout::marks::is_restored_copy;
-use crate::cached::meta::Meta;
-use crate::cached::{CachedPod, CachedReplicaSet, Resource};
-use crate::caches::{Caches, Stores};
-use crate::key::Key;
-use crate::pending::PendingWrites;
-use crate::placement::{Basis, engine_rules};
-use crate::subject::WorkloadKey;
-use crate::workload::canary::copy;
-use crate::workload::{Ownership, Snapshot, annotation, hand_back, own_availability, replica_sets};
+use crate::cache::pending::PendingWrites;
+use crate::cache::placement::{Basis, engine_rules};
+use crate::cache::resource::Resource;
+use crate::cache::{Caches, Stores};
 
 /// The progress deadline in seconds, for workloads that don't set one.
 const DEADLINE: u32 = 600;
@@ -222,7 +224,7 @@ fn find<'a>(
     workload: &WorkloadKey,
     history: &ReleaseHistory,
 ) -> Option<Found<'a>> {
-    let snapshot = Snapshot::of(stores, workload)?;
+    let snapshot = stores.snapshot(workload)?;
     let claimed = Ownership {
         control: control(stores, seen, &snapshot.object),
         in_progressing: annotation(&snapshot.object, IN_PROGRESSING).is_some(),

@@ -7,13 +7,13 @@ use engine::analysis::{Spec, Step};
 use engine::checks::{CheckRecord, CheckStatus, Watch};
 use engine::world::{self, Uid};
 use jiff::Timestamp;
+use objects::cached::CachedReplicaSet;
+use objects::cached::meta::Meta;
+use objects::key::Key;
+use objects::subject::{Front, Subject, WorkloadKey};
+use objects::workload::Snapshot;
 
-use crate::cached::CachedReplicaSet;
-use crate::cached::meta::Meta;
-use crate::caches::{Caches, Stores};
-use crate::key::Key;
-use crate::subject::{Front, Subject, WorkloadKey};
-use crate::workload::Snapshot;
+use crate::cache::{Caches, Stores};
 
 /// A rollout whose status asks for looks.
 #[derive(Clone, Debug, PartialEq)]
@@ -60,7 +60,7 @@ impl Caches {
         let stores = self.lock();
         let (_, workload, status) =
             stores.check_status(subject).filter(|it| it.2.watch == *watch)?;
-        let workload = Snapshot::of(&stores, workload);
+        let workload = stores.snapshot(workload);
         let seen = || workload.iter().flat_map(|it| &it.pods);
         let pods = Vec::from_iter(seen().map(|it| stores.on_its_node(&it.pod)));
         let step = status.step(pods.iter().zip(seen().map(|it| it.serving_since())));

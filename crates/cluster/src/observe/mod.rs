@@ -1,5 +1,8 @@
 //! Builds the engine's `World` from the caches, without making requests. One file per front.
 
+pub mod admission;
+mod restorable;
+
 pub mod batch_release;
 pub mod checks;
 pub mod orphans;

@@ -2,14 +2,14 @@
 //! finalizer or the CRDs were removed. They stay held, and no status is left to report that.
 
 use engine::world::Uid;
+use objects::cached::meta::Meta;
+use objects::kind::Kind;
+use objects::subject::WorkloadKey;
+use objects::workload::canary::copy::copied;
 use resources::rollout::names::{CONTROL_INFO, IN_PROGRESSING};
 use resources::rollout::{BatchRelease, Rollout};
 
-use crate::cached::meta::Meta;
-use crate::caches::{Caches, Stores};
-use crate::kind::Kind;
-use crate::subject::WorkloadKey;
-use crate::workload::canary::copy::copied;
+use crate::cache::{Caches, Stores};
 
 /// A held workload that no resource manages any more.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

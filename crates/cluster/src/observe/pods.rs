@@ -6,13 +6,13 @@ use std::collections::BTreeSet;
 use engine::history::ReleaseHistory;
 use engine::label::is_of_revision;
 use engine::world::{NodeState, Pod, PodPhase};
+use objects::cached::event::add_warnings;
+use objects::kind::Kind;
+use objects::scheduling::{Scheduling, stays_on};
+use objects::workload::Snapshot;
 use resources::rollout::names::POD_TEMPLATE_HASH;
 
-use crate::cached::event::add_warnings;
-use crate::caches::Stores;
-use crate::kind::Kind;
-use crate::scheduling::{Scheduling, stays_on};
-use crate::workload::Snapshot;
+use crate::cache::Stores;
 
 /// What the scheduler says of Nodes, as opposed to a missing volume claim.
 const ABOUT_NODES: [&str; 4] = ["node(s)", "Insufficient", "Too many pods", "no nodes available"];

@@ -5,16 +5,17 @@ use engine::front::statefulset_rollout::repeat::{Repeat, Synced};
 use engine::rejection::{Rejection, is_failure};
 use engine::rollback::OnFailure;
 use jiff::Timestamp;
+use objects::rollback::defaults::without_defaults;
+use objects::rollback::{clean, rejected};
+use objects::template::{ROLLOUT_TEMPLATE, template_fingerprint};
+use objects::workload::Snapshot;
 use resources::rejection::holds_every_repeat;
 use resources::statefulset_rollout::{self, StatefulsetRollout};
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::cached::Resource;
-use crate::caches::Caches;
-use crate::rollback::defaults::without_defaults;
-use crate::rollback::{ROLLOUT_TEMPLATE, clean, rejected};
-use crate::workload::{Snapshot, template_fingerprint};
+use crate::cache::Caches;
+use crate::cache::resource::Resource;
 
 /// The facts about a rejection and, while the template is held, the rollout to carry out instead.
 pub(super) fn observe(
@@ -62,7 +63,7 @@ pub fn overtaken_rollback(
     let status = statefulset_rollout::engine_status(rollout.status.as_ref()?);
     let [old, new] = [old.pointer(ROLLOUT_TEMPLATE)?, new.pointer(ROLLOUT_TEMPLATE)?];
     let stores = caches.lock();
-    let set = Snapshot::of(&stores, seen.workload.as_ref()?)?;
+    let set = stores.snapshot(seen.workload.as_ref()?)?;
     let fingerprint_of = |name: &str| {
         let revision = set.revisions.iter().find(|it| it.meta.name == name)?;
         let mut template = serde_json::from_str(revision.text.as_deref()?).ok()?;

@@ -7,6 +7,11 @@ use engine::front::statefulset_rollout::{Phase, StatefulsetRolloutInput, World};
 use engine::rollback::OnFailure;
 use engine::world::{ApplyRefused, Claim, Discovery, Outcome, Settings, Uid};
 use jiff::Timestamp;
+use objects::cached::CachedWorkload;
+use objects::key::Key;
+use objects::kind::Kind;
+use objects::subject::WorkloadKey;
+use objects::workload::{Snapshot, rolled_out};
 use resources::rollout;
 use resources::rollout::names::{CONTROL_INFO, IN_PROGRESSING};
 use resources::statefulset_rollout::{self, Desired, OWNER_ANNOTATION, StatefulsetRollout};
@@ -14,15 +19,10 @@ use serde::Deserialize;
 use serde_json::Value;
 use tracing::warn;
 
-use crate::cached::{CachedWorkload, Resource};
-use crate::caches::{Caches, Stores};
-use crate::key::Key;
-use crate::kind::Kind;
-use crate::placement::{Basis, engine_rules};
-use crate::readings::SlackReceipt;
-use crate::rollback;
-use crate::subject::WorkloadKey;
-use crate::workload::{Snapshot, rolled_out};
+use crate::cache::placement::{Basis, engine_rules};
+use crate::cache::readings::SlackReceipt;
+use crate::cache::resource::Resource;
+use crate::cache::{Caches, Stores};
 
 /// An observed rollout: the engine's input, and the data needed to act on its decision.
 #[derive(Clone, Debug)]
@@ -92,7 +92,7 @@ pub fn observe(
     let desired = related.desired.clone();
     let drift = related.drift.clone();
     let (mut world, basis) = related.world(rival(&stores, seen), settings, outcome);
-    let rollback_source = rollback::source(
+    let rollback_source = crate::observe::restorable::revision_path(
         &stores,
         seen.workload.as_ref(),
         world.rollout.on_failure,
@@ -183,7 +183,7 @@ fn related<'a>(
     rollout: &'a StatefulsetRollout,
 ) -> Option<Related<'a>> {
     let stored = asked(&seen.meta.key(), rollout)?;
-    let set = Snapshot::of(stores, seen.workload.as_ref()?);
+    let set = stores.snapshot(seen.workload.as_ref()?);
     let (repeat, instead) = super::repeat::observe(rollout, &stored.0, seen.synced, set.as_ref());
     let (asked, desired) = match instead {
         Some(instead) => asked(&seen.meta.key(), &instead)?,

@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use cluster::observe::statefulset_rollout::observe;
-use cluster::{Caches, Front, Key, Subject, Trigger};
+use cluster::{Caches, Trigger};
 use engine::world::{
     Claim, Discovery, Outcome, PodManagement, PodPhase, Settings, Strategy, Trouble, Uid,
 };
+use objects::{Front, Key, Subject};
 use serde_json::{Value, json};
 
 use super::fake_cluster::{FakeCluster, budget, nothing, pod, rollout, set, usual};
@@ -396,7 +397,7 @@ async fn a_rollout_under_admission_ranks_after_existing_ones() {
 #[test]
 fn a_cached_pod_keeps_the_addresses_that_consul_may_know_it_by() {
     let status = json!({"hostIP": "10.0.0.1", "podIPs": [{"ip": "10.1.0.7"}, {"ip": "fd12::7"}]});
-    let pod: cluster::cached::CachedPod =
+    let pod: objects::cached::CachedPod =
         serde_json::from_value(json!({"status": status})).unwrap();
     assert_eq!((pod.host_ip, pod.second_ip), (Some("10.0.0.1".into()), Some("fd12::7".into())));
 }

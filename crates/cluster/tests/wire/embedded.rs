@@ -3,18 +3,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use cluster::act::disrupt::{Disruption, Removal, disrupt};
 use cluster::act::statefulset_rollout::act;
-use cluster::disrupt::{Disruption, Removal, disrupt};
+use cluster::act::status;
 use cluster::observe::statefulset_rollout::{Observed, observe};
-use cluster::status;
-use cluster::{
-    ApiClient, Caches, Clock, Durations, Elector, Event, Events, Front, Key, Proceed, Subject,
-};
+use cluster::{ApiClient, Caches, Clock, Durations, Elector, Event, Events, Proceed};
 use engine::action::{PodAction, Victim};
 use engine::front::statefulset_rollout::{Phase, Status};
 use engine::world::{Outcome, Refusal, Settings, Strategy};
 use http::{Method, Request};
 use kube::Client;
+use objects::{Front, Key, Subject};
 use serde_json::{Value, json};
 use simcluster::cluster::{Options, SimCluster};
 

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use cluster::events::is_named_for;
-use cluster::{Event, Events, Front, Key, Regarding, Subject};
+use cluster::act::events::is_named_for;
+use cluster::{Event, Events, Regarding};
 use engine::world::Uid;
+use objects::{Front, Key, Subject};
 use serde_json::json;
 
 use super::fake_server::{Reply, RequestLog, api_client, serve};

@@ -1,7 +1,7 @@
 //! Evictions and deletions: what is sent, and each answer that a server gives.
 
 use cluster::Error;
-use cluster::disrupt::{Disruption, Removal, disrupt};
+use cluster::act::disrupt::{Disruption, Removal, disrupt};
 use engine::action::Victim;
 use engine::world::{Refusal, Uid};
 use serde_json::{Value, json};

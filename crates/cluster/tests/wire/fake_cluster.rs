@@ -5,8 +5,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use cluster::observe::statefulset_rollout::{Observed, observe};
-use cluster::{ApiClient, Caches, Key, Subject, Trigger};
+use cluster::{ApiClient, Caches, Trigger};
 use engine::world::{Outcome, Settings};
+use objects::{Key, Subject};
 use serde_json::{Value, json};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use cluster::elector::Leadership;
+use cluster::lease::elector::Leadership;
 use cluster::lease::{LeaseAction, LeaseRecord, evaluate};
 use cluster::{Clock, Durations, Elector};
 use jiff::{SignedDuration, Timestamp};

@@ -4,9 +4,10 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use cluster::observe::rollout::{Observed, observe};
-use cluster::{Caches, Clock, Key, Kind, Subject, WorkloadKey};
+use cluster::{Caches, Clock};
 use http::{Method, Request};
 use kube::Client;
+use objects::{Key, Kind, Subject, WorkloadKey};
 use serde_json::{Value, json};
 use simcluster::cluster::{Options, SimCluster};
 use simcluster::fault::{FaultPlan, Faults, Rates};

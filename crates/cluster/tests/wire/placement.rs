@@ -4,8 +4,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use cluster::{Front, Key, Subject, Trigger};
+use cluster::Trigger;
 use engine::inputs::NodeAccess;
+use objects::{Front, Key, Subject};
 use serde_json::{Value, json};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 

@@ -1,7 +1,7 @@
 //! The status: how it is written, and that no decision is taken on an older one.
 
 use cluster::Error;
-use cluster::status;
+use cluster::act::status;
 use engine::front::statefulset_rollout::{Phase, Status};
 use serde_json::{Value, json};
 

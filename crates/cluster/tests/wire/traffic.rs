@@ -8,12 +8,13 @@ use axum::middleware::{Next, from_fn};
 use axum::response::IntoResponse;
 use cluster::act::rollout::act;
 use cluster::observe::rollout::{Observed, observe};
-use cluster::{ApiClient, Caches, Clock, Front, Key, Proceed, Subject};
+use cluster::{ApiClient, Caches, Clock, Proceed};
 use engine::front::rollout::{Action, RolloutSettings};
 use engine::reason::Reason;
 use engine::traffic::{CanaryPods, Network, Routing, Split, TrafficStatus};
 use http::{Request, StatusCode};
 use kube::Client;
+use objects::{Front, Key, Subject};
 use serde_json::{Value, json};
 use simcluster::cluster::{Options, SimCluster};
 

@@ -3,8 +3,8 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use cluster::cached::CachedBudget;
 use cluster::watch::{WatchUpdate, watch};
+use objects::cached::CachedBudget;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 use tokio::time::Instant;

@@ -1,10 +1,11 @@
 //! Looks up the release that a delete or `disabled: true` would end, and warns about it. Never denies.
 
+use cluster::PendingWrites;
 use cluster::observe::{batch_release, rollout, statefulset_rollout};
-use cluster::{Front, Key, PendingWrites};
 use engine::admit::ending;
 use engine::front::rollout::{RolloutSettings, World};
 use engine::world::Outcome;
+use objects::{Front, Key};
 use serde_json::Value;
 
 use super::Webhook;

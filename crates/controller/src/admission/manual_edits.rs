@@ -1,8 +1,8 @@
 //! Warns a user who edits or scales a StatefulSet that a `StatefulsetRollout` manages. Never denies.
 
-use cluster::Key;
 use cluster::observe::statefulset_rollout::manager;
 use engine::front::statefulset_rollout::{VersionLeak, manual_edit};
+use objects::Key;
 use resources::statefulset_rollout::drift;
 use serde_json::Value;
 

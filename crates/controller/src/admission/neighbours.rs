@@ -1,9 +1,11 @@
 //! The mutating webhook for Services and autoscalers. It keeps what a release has set in them through another
 //! writer's update, and denies nothing: the loop repairs what it misses.
 
-use cluster::traffic::with_pin_kept;
-use cluster::workload::{difference, may_be_pinned};
-use cluster::{Key, autoscaler, ownership};
+use cluster::act::autoscaler;
+use cluster::observe::admission::may_be_pinned;
+use objects::traffic::with_pin_kept;
+use objects::workload::difference;
+use objects::{Key, ownership};
 use serde_json::Value;
 
 use super::Webhook;

@@ -1,8 +1,9 @@
 //! What the next template does with the annotations that a rollback has left on a workload.
 
-use cluster::WorkloadKey;
-use cluster::rollback::{WORKLOAD_TEMPLATE, leftovers};
-use cluster::workload::{annotation, template_differs};
+use objects::WorkloadKey;
+use objects::json::annotation;
+use objects::rollback::leftovers;
+use objects::template::{WORKLOAD_TEMPLATE, template_differs};
 use resources::rollout::names::{RESTORED_FIELDS, SKIP_STEPS};
 use serde_json::Value;
 

@@ -53,10 +53,11 @@ fn findings(admission: &Webhook, request: &Value) -> Vec<Finding> {
     let (object, old) = (&request["object"], &request["oldObject"]);
     let caches = &admission.triggers.caches;
     let namespace = request["namespace"].as_str().unwrap_or_default();
-    let workload = WorkloadClaim::of(object).and_then(|it| cluster::workload::claimed(caches, &it));
+    let workload =
+        WorkloadClaim::of(object).and_then(|it| cluster::observe::admission::claimed(caches, &it));
     let context = ValidationContext {
         before: old.is_object().then_some(old),
-        others: &cluster::workload::claims(caches, namespace),
+        others: &cluster::observe::admission::claims(caches, namespace),
         workload: workload.as_ref(),
         rules: admission.rules,
         steps_unused: !renumbers_steps_in_use(admission, request),

@@ -1,8 +1,9 @@
 //! Validates `StatefulsetRollout`s, first on their own and then against the cluster.
 
 use cluster::observe::statefulset_rollout::{Candidate, candidate};
-use cluster::rollback::{ROLLOUT_TEMPLATE, leftovers};
 use engine::admit::statefulset_rollout::{Admission, Verdict, admit};
+use objects::rollback::leftovers;
+use objects::template::ROLLOUT_TEMPLATE;
 use resources::statefulset_rollout::validate::{Capabilities, immutable_changes, validate};
 use resources::{Finding, Severity};
 use serde::Deserialize;

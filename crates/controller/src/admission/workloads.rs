@@ -2,12 +2,13 @@
 //! change is stored, and keeps later writes from lifting the hold. It also gives back the fields that
 //! Sluice's own writes borrow.
 
-use cluster::kind::RevisionSource;
-use cluster::workload::{
-    HoldChoice, HoldRequest, KeepHeld, admission_context, annotation, difference, template_differs,
-};
-use cluster::{Key, Kind, WorkloadKey, ownership};
+use cluster::observe::admission::admission_context;
 use engine::admit::workload::{Update, WorkloadMarks, WorkloadVerdict, judge as decide};
+use objects::json::annotation;
+use objects::kind::RevisionSource;
+use objects::template::template_differs;
+use objects::workload::{HoldChoice, HoldRequest, KeepHeld, difference};
+use objects::{Key, Kind, WorkloadKey, ownership};
 use resources::rollout::names::{CONTROL_INFO, IN_PROGRESSING, ROLLOUT_ID, STABLE_REVISION};
 use serde_json::{Value, json};
 

@@ -6,9 +6,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use cluster::backoff::Backoff;
-use cluster::{Front, Key};
 use futures::future::{AbortHandle, abortable};
 use futures::stream::{FuturesUnordered, StreamExt};
+use objects::{Front, Key};
 use resources::statefulset_rollout::{Callback, CallbackState};
 use tokio::sync::Semaphore;
 use tracing::{info, warn};

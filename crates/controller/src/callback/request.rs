@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use cluster::Key;
 use http::header::{AUTHORIZATION, CONTENT_TYPE};
 use http::{Request, StatusCode};
 use jiff::Timestamp;
+use objects::Key;
 use outbound::{AllowedHost, Client, ExtraRoots, Secret, SecretError, signature};
 use resources::statefulset_rollout::{Callback, CallbackState};
 use serde_json::json;

@@ -2,8 +2,8 @@
 
 mod traffic;
 
-use cluster::{Front, Key};
 use engine::analysis::Verdict;
+use objects::{Front, Key};
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;

@@ -1,8 +1,8 @@
 //! The shares of requests. They cannot be summed, so each Rollout has series of its own while it releases.
 
-use cluster::Key;
 use engine::front::rollout::{ConditionKind, Reason, RolloutInput, Status};
 use engine::traffic::{EffectiveShare, Split};
+use objects::Key;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;

@@ -1,12 +1,13 @@
 //! Looks after the autoscalers of a running release, and gives them back when it is over. See
-//! [`cluster::autoscaler`].
+//! [`cluster::act::autoscaler`].
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cluster::autoscaler::{self, Demand, Hold};
-use cluster::{Error, Event, Regarding, WorkloadKey};
+use cluster::act::autoscaler::{self, Demand, Hold};
+use cluster::{Error, Event, Regarding};
 use engine::event::EventReason;
 use jiff::{SignedDuration, Timestamp};
+use objects::WorkloadKey;
 use serde_json::Value;
 
 use super::Scope;

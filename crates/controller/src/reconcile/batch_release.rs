@@ -1,8 +1,9 @@
 //! What the reconcile of a `BatchRelease` does differently.
 
 use cluster::act::batch_release::act;
+use cluster::act::status;
 use cluster::observe::batch_release::{BatchReleaseSettings, Observed, observe};
-use cluster::{ActReport, Error, status};
+use cluster::{ActReport, Error};
 use engine::action::PodAction;
 use engine::front::batch_release::{
     Action, BatchState, Change, Phase, Status, decide, notices_between,

@@ -1,6 +1,6 @@
-//! Gives back the fields that Sluice still owns. See [`cluster::ownership`].
+//! Gives back the fields that Sluice still owns. See [`objects::ownership`].
 
-use cluster::ownership::Borrowed;
+use cluster::act::borrowed::Borrowed;
 use jiff::Timestamp;
 use tracing::debug;
 

@@ -3,9 +3,10 @@
 
 use std::sync::Arc;
 
-use cluster::kruise_manager::Running;
-use cluster::{ActReport, ApiClient, Caches, Error, Front, Proceed, Subject, observe};
+use cluster::lease::kruise_manager::Running;
+use cluster::{ActReport, ApiClient, Caches, Error, Proceed, observe};
 use jiff::Timestamp;
+use objects::{Front, Subject};
 use tracing::{Instrument, debug, error_span, warn};
 
 use self::state::ReconcileState;
@@ -74,7 +75,7 @@ async fn dispatch(scope: &Scope<'_>, state: &mut ReconcileState) -> Option<Next>
         scope.kruise_manager.as_ref().filter(|_| front != Front::StatefulsetRollout);
     let borrowed = match other_manager {
         Some(_) => Vec::new(),
-        None => cluster::ownership::borrowed(scope.caches(), scope.subject),
+        None => cluster::act::borrowed::borrowed(scope.caches(), scope.subject),
     };
     let mut next = match (front, other_manager) {
         (Front::StatefulsetRollout, _) => {

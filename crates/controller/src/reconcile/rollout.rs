@@ -2,12 +2,13 @@
 
 use cluster::act::annotations::{clear_skip, store_checkpoint};
 use cluster::act::rollout::act;
-use cluster::kind::RevisionSource;
+use cluster::act::status;
 use cluster::observe::rollout::{LiveWorkload, Observed, observe};
-use cluster::{ActReport, Error, PendingWrites, status};
+use cluster::{ActReport, Error, PendingWrites};
 use engine::front::rollout::{Action, Change, Phase, RolloutSettings, Status, StepState, decide};
 use engine::world::Uid;
 use jiff::{SignedDuration, Timestamp};
+use objects::kind::RevisionSource;
 use resources::StoredNotice;
 
 use super::resource::{

@@ -1,6 +1,6 @@
 //! Per-rollout state that is kept in memory between reconciles. Losing it in a crash is safe.
 
-use cluster::ownership::Borrowed;
+use cluster::act::borrowed::Borrowed;
 use cluster::{ActReport, PendingWrites};
 use engine::traffic::TrafficProblem;
 use engine::world::{Labelling, Outcome};

@@ -2,8 +2,9 @@
 
 use cluster::act::annotations::{clear_skip, store_checkpoint, store_rejection};
 use cluster::act::statefulset_rollout::{act, clear_rollback, roll_back};
+use cluster::act::status;
 use cluster::observe::statefulset_rollout::{Observed, observe};
-use cluster::{ActReport, Error, Event, PendingWrites, status};
+use cluster::{ActReport, Error, Event, PendingWrites};
 use engine::action::PodAction;
 use engine::front::statefulset_rollout::notice::{Topic, TopicNotice, notices_between};
 use engine::front::statefulset_rollout::{Decision, Phase, Status, decide, manual_edit};

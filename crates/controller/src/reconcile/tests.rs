@@ -3,11 +3,12 @@
 use std::cell::RefCell;
 use std::convert::Infallible;
 
-use cluster::{ActReport, Clock, Events, Key, KruiseManager, Leadership, PendingWrites};
+use cluster::{ActReport, Clock, Events, KruiseManager, Leadership, PendingWrites};
 use engine::front::batch_release::Change;
 use engine::world::Uid;
 use jiff::SignedDuration;
 use kube::client::Body;
+use objects::Key;
 use resources::StoredNotice;
 
 use super::resource::{ActionInfo, MayProceed, Observation, Plan, Position, Resource, Role};

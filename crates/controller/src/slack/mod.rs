@@ -9,10 +9,10 @@ mod statefulset_rollout;
 
 use std::collections::BTreeMap;
 
-use cluster::{Front, Subject};
 use engine::world::Uid;
 use jiff::SignedDuration;
 use kube::core::ObjectMeta;
+use objects::{Front, Subject};
 use resources::slack::{LAUNCHED_BY, RELEASE_URL, Subscription};
 use resources::statefulset_rollout::BuildMetadata;
 use slack::{Notifier, Observation, Receipt, Report, Workspace};

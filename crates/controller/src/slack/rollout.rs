@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use cluster::Key;
 use engine::front::rollout::{ConditionKind, Phase, Reason, StepState, World};
 use engine::quantity::IntOrPercent;
 use engine::world::{Pod, PodState};
 use jiff::Timestamp;
+use objects::Key;
 use resources::canonical::fingerprint;
 use resources::progress::RolloutProgress;
 use resources::slack::Subscription;

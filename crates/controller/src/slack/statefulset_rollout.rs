@@ -1,10 +1,10 @@
 //! Describes a `StatefulsetRollout` for Slack.
 
-use cluster::Key;
 use engine::analysis::Verdict;
 use engine::front::statefulset_rollout::ConditionKind;
 use engine::world::PodState;
 use jiff::{SignedDuration, Timestamp};
+use objects::Key;
 use resources::canonical::fingerprint;
 use resources::progress::{PodProgress, StatefulsetRolloutProgress};
 use resources::slack::Subscription;

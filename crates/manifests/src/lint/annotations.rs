@@ -1,6 +1,6 @@
 //! Warns of what the annotations for order and groups cannot do. The webhook admits these without a word.
 
-use cluster::Kind;
+use objects::Kind;
 use resources::Finding;
 use resources::update_rules::GROUP;
 use serde_json::Value;

@@ -1,9 +1,9 @@
 //! Finds PodDisruptionBudgets that would block a release for good.
 
-use cluster::Kind;
-use cluster::cached::CachedBudget;
 use engine::quantity::IntOrPercent;
 use engine::world::{Budget, BudgetLimit};
+use objects::Kind;
+use objects::cached::CachedBudget;
 
 /// Why these budgets never let Sluice replace a Pod of this kind, with the remedy.
 pub fn block(kind: Kind, budgets: &[CachedBudget]) -> Option<String> {

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use cluster::Front;
+use objects::Front;
 use resources::Finding;
 use resources::checks::{CHECK_ANNOTATION, KIND, RolloutCheckSpec};
 use resources::rollout::settings_of;

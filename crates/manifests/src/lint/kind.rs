@@ -1,6 +1,6 @@
 //! Finds an `apiVersion` or `kind` that is written wrongly.
 
-use cluster::Front;
+use objects::Front;
 use resources::rollout::Version;
 use resources::rollout::names::GROUP;
 use resources::{Finding, checks};

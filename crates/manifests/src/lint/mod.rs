@@ -9,7 +9,7 @@ mod report;
 mod routes;
 pub mod steps;
 
-use cluster::{Front, Kind};
+use objects::{Front, Kind};
 use resources::rollout::{self, ValidationContext, WorkloadClaim};
 use resources::statefulset_rollout::{self, Capabilities, denies};
 use resources::{Finding, FindingKind};

@@ -1,9 +1,9 @@
 //! Checks a Rollout's routing against the objects in the files, as the operator would.
 
-use cluster::cached::labels::Labels;
-use cluster::traffic::review::{Review, SCRIPTS, SCRIPTS_NAMESPACE, Surroundings, Workload};
-use cluster::traffic::{Objects, Part, Router};
 use engine::traffic::Split;
+use objects::labels::Labels;
+use objects::traffic::review::{Review, SCRIPTS, SCRIPTS_NAMESPACE, Surroundings, Workload};
+use objects::traffic::{Objects, Part, Router};
 use resources::Finding;
 use resources::rollout::names::CANARY_DEPLOYMENT;
 use resources::rollout::{Rollout, traffic};

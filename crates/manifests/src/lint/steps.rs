@@ -1,9 +1,9 @@
 //! Checks a Rollout's steps against the replicas of its workload.
 
-use cluster::Kind;
 use engine::explain::pods;
 use engine::front::Style;
 use engine::quantity::IntOrPercent;
+use objects::Kind;
 use resources::Finding;
 use resources::progress::Share;
 use resources::rollout::{Rollout, StepPause, StepPlan, settings_of};

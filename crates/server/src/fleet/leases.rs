@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bedrock::Bedrock;
-use cluster::elector;
+use cluster::lease::elector;
 use futures::future::join_all;
 use http::{Request, StatusCode, header};
 use kube::Client;

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-use cluster::cached::CachedPod;
-use cluster::watch::{Source, WatchUpdate, Watched, watch};
+use cluster::watch::{WatchUpdate, watch};
 use futures::future::join5;
 use kube::Client;
+use objects::cached::CachedPod;
+use objects::source::{Source, Watched};
 use release::live::{LiveObject, NamespaceCache, ObjectIndex, ObjectKind};
 use tokio::sync::watch::Receiver;
 

@@ -79,7 +79,7 @@ impl Fleet {
         let session = self.session(cluster, namespace)?;
         let path = format!("/apis/apps/v1/namespaces/{namespace}/{object}");
         match tokio::time::timeout(PATIENCE, session.get(&path, object)).await.ok()? {
-            Ok(found) => Some(cluster::rollback::template(&found)),
+            Ok(found) => Some(objects::rollback::template(&found)),
             Err(error) => {
                 debug!(cluster, object, %error, "cannot read the stable revision");
                 None

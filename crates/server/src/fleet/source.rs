@@ -1,7 +1,9 @@
 //! Where each kind of object is served, and how a watch decodes it.
 
-use cluster::cached::{CachedBudget, Served};
-use cluster::watch::{Source, WatchUpdate, Watched};
+use cluster::cache::resource::Served;
+use cluster::watch::WatchUpdate;
+use objects::cached::CachedBudget;
+use objects::source::{Source, Watched};
 use release::live::{LiveObject, ObjectKind};
 use resources::statefulset_rollout::StatefulsetRollout;
 use serde::Deserialize;

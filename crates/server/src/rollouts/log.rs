@@ -3,10 +3,10 @@
 use std::collections::VecDeque;
 
 use axum::body::Body;
-use cluster::cached::event::one_line;
 use cluster::chain;
 use futures::StreamExt;
 use http::{Request, StatusCode, header};
+use objects::cached::event::one_line;
 use release::limits::{LOG_BYTES, LOG_LINES};
 use release::model::ContainerLog;
 use serde_json::Value;

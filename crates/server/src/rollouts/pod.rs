@@ -1,8 +1,8 @@
 //! A Pod's Events and logs, read when somebody asks, and only for a Pod of the given workload.
 
-use cluster::Kind;
-use cluster::cached::event::one_line;
 use futures::future::{join, join_all};
+use objects::Kind;
+use objects::cached::event::one_line;
 use release::limits::POD_EVENTS;
 use release::links::LinkSubject;
 use release::model::{ContainerSummary, Moment, PodEvent, PodQuery, PodReport, RolloutKey};

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use bedrock::ServiceKind;
-use cluster::{Kind, chain};
+use cluster::chain;
+use objects::Kind;
 use release::decide::ownership::Ownership;
 use release::links::LinkSubject;
 use release::live::cache_of;

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use cluster::workload::{lowered_min_ready, raised_sets};
-use cluster::{Front, autoscaler};
+use cluster::act::autoscaler;
 use engine::front::statefulset_rollout::Phase;
 use engine::history::{NoUndo, ReleaseHistory};
+use objects::Front;
+use objects::workload::{lowered_min_ready, raised_sets};
 use resources::rollout::names::ROLLBACK_IN_BATCH;
 use serde_json::Value;
 use view::Summary;

@@ -1,7 +1,7 @@
 //! `adopt`: creates the StatefulsetRollout for an existing StatefulSet, without restarting a Pod.
 
-use cluster::{Front, Kind};
 use engine::quantity::Percent;
+use objects::{Front, Kind};
 use resources::Severity;
 use resources::statefulset_rollout::{Capabilities, validate};
 use serde_json::{Value, json};

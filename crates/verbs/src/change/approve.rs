@@ -1,9 +1,9 @@
 //! `approve`: approves the waiting step, or jumps to another one.
 
-use cluster::Front;
 use engine::front::Style;
 use engine::front::rollout::{Phase, StepState};
 use engine::reason::Reason;
+use objects::Front;
 use resources::progress::{BatchReleaseProgress, Reported, RolloutProgress, Share};
 use resources::rollout::{BatchRelease, Rollout};
 use serde_json::json;

@@ -1,10 +1,10 @@
 //! Removes the canary Deployment after an `abort` that the operator could not carry out.
 
-use cluster::cached::meta::Meta;
-use cluster::workload::canary::copy;
-use cluster::workload::hand_back::is_aborted;
-use cluster::{Key, Kind};
 use engine::front::Style;
+use objects::cached::meta::Meta;
+use objects::workload::canary::copy;
+use objects::workload::hand_back::is_aborted;
+use objects::{Key, Kind};
 use resources::rollout::Rollout;
 use resources::rollout::engine::rollout::engine_rollout;
 

@@ -1,8 +1,8 @@
 //! What the verbs do about a step's checks: waive them, retry them, or refuse to pass over their failure.
 
-use cluster::Front;
-use cluster::cached::event::one_line;
 use engine::quantity::Percent;
+use objects::Front;
+use objects::cached::event::one_line;
 use resources::progress::{RolloutProgress, StatefulsetRolloutProgress};
 use resources::rollout::Rollout;
 use resources::statefulset_rollout::StatefulsetRollout;

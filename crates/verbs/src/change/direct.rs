@@ -1,6 +1,6 @@
 //! An abort without the operator, for a caller that has more to put into the workload's update.
 
-use cluster::ownership::COMMAND_MANAGER;
+use objects::ownership::COMMAND_MANAGER;
 use serde_json::Value;
 use view::kind;
 use view::workload::is_marked;

@@ -1,9 +1,9 @@
 //! What a jump back cannot do: take requests off the new Pods when too few old ones are left.
 
-use cluster::Front;
 use engine::front::Style;
 use engine::reason::Reason;
 use engine::traffic::can_pin;
+use objects::Front;
 use resources::rollout::{Rollout, traffic};
 use view::Summary;
 use view::plan::plan;

@@ -3,11 +3,11 @@
 //! The token is compared with the very objects that the verb decides on, and its write carries their
 //! resourceVersion. So nothing that was changed in between gets approved or rolled back unseen.
 
-use cluster::Front;
 use engine::front::statefulset_rollout::Phase;
 use engine::quantity::Percent;
 use engine::reason::Reason;
 use engine::remedy::Remedy;
+use objects::Front;
 use resources::progress::{RolloutProgress, StatefulsetRolloutProgress};
 use view::check::CheckView;
 use view::state::kept_after_rollback;

@@ -1,6 +1,6 @@
 //! `pause`: no further Pod is moved until it is resumed.
 
-use cluster::Front;
+use objects::Front;
 use resources::statefulset_rollout::{ROLLBACK_ANNOTATION, RollbackMark};
 use serde_json::json;
 

@@ -1,8 +1,8 @@
 //! `approve --percent`: sets how far a StatefulsetRollout goes.
 
-use cluster::Front;
 use engine::front::statefulset_rollout::Phase;
 use engine::quantity::Percent;
+use objects::Front;
 use resources::progress::StatefulsetRolloutProgress;
 use resources::statefulset_rollout::StatefulsetRollout;
 use serde_json::json;

@@ -1,11 +1,11 @@
 //! What the verbs do about a rejected revision: record it, or refuse to pass over its hold.
 
-use cluster::Front;
-use cluster::cached::event::one_line;
-use cluster::ownership::last_syncer;
-use cluster::rollback::{ROLLOUT_TEMPLATE, WORKLOAD_TEMPLATE};
 use engine::history::ReleaseHistory;
 use engine::rejection::{ABORTED, Rejection};
+use objects::Front;
+use objects::cached::event::one_line;
+use objects::ownership::last_syncer;
+use objects::template::{ROLLOUT_TEMPLATE, WORKLOAD_TEMPLATE};
 use serde_json::Value;
 use view::state::RolloutState;
 

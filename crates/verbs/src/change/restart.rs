@@ -1,7 +1,7 @@
 //! `restart`: recreates every Pod, paced like a release.
 
-use cluster::{Front, Kind};
 use jiff::Timestamp;
+use objects::{Front, Kind};
 use serde_json::json;
 use view::state::RolloutState;
 

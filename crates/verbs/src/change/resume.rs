@@ -1,6 +1,6 @@
 //! `resume`: continues a paused rollout.
 
-use cluster::Front;
+use objects::Front;
 use resources::progress::StatefulsetRolloutProgress;
 use resources::rollout::Rollout;
 use resources::statefulset_rollout::StatefulsetRollout;

@@ -2,10 +2,10 @@
 //! A Rollout accepts the Nodes that its DaemonSet has lost, or gives up the turn that a failure keeps.
 //! After a rollback, both resources forget the rejected revision.
 
-use cluster::Front;
 use engine::front::rollout::ACCEPT_LOST_NODES;
 use engine::reason::Reason;
 use engine::rejection::Rejection;
+use objects::Front;
 use resources::progress::RolloutProgress;
 use resources::rejection::{ANNOTATION, RETRY};
 use resources::rollout::Rollout;

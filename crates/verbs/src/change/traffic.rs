@@ -1,11 +1,11 @@
 //! Restores a Rollout's Services and routes for an abort without the operator, through the operator's own
 //! [`Router`].
 
-use cluster::ownership;
-use cluster::traffic::{Change, Objects, Part, Router, Write};
-use cluster::workload::difference;
+use cluster::act::borrowed;
 use engine::front::rollout::ConditionKind;
 use engine::traffic::{DEFAULT_GRACE, Routing, Targets, TrafficStatus};
+use objects::traffic::{Change, Objects, Part, Router, Write};
+use objects::workload::difference;
 use resources::rollout::Rollout;
 use serde_json::{Value, json};
 
@@ -136,7 +136,7 @@ async fn route(
                 let written = session.merge(&path, &patch, &title).await?;
                 // If this fails, the operator gives the fields back.
                 let _ =
-                    ownership::give_back(session.client(), &title, &path, &objects[&part], written)
+                    borrowed::give_back(session.client(), &title, &path, &objects[&part], written)
                         .await;
             }
             Change::Delete => session.delete(&path, &objects[&part], &title).await?,

@@ -1,8 +1,8 @@
 //! `undo`: restores the template of a revision that finished.
 
-use cluster::Front;
 use engine::history::{NoUndo, ReleaseHistory};
 use engine::rejection::Rejection;
+use objects::Front;
 use resources::statefulset_rollout::{PodVersion, pod_version};
 use serde::Serialize;
 use view::state::RolloutState;

@@ -8,7 +8,7 @@ pub mod rules;
 pub mod statefulset_rollout;
 pub mod workload;
 
-use cluster::Front;
+use objects::Front;
 use resources::rollout::BatchRelease;
 use serde::Serialize;
 

@@ -31,7 +31,7 @@ impl RulesView {
                 return Self { invalid_annotation: Some(words), ..Self::default() };
             }
         };
-        let set = workload.filter(|it| it.kind == cluster::Kind::StatefulSet);
+        let set = workload.filter(|it| it.kind == objects::Kind::StatefulSet);
         Self {
             pace: set.and_then(|it| pace(&rules, &it.raw, it.replicas(), !it.budgets.is_empty())),
             order: order(&rules, workload.map_or(&[], |it| &it.labels)),

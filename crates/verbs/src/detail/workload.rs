@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use cluster::cached::CachedBudget;
 use engine::health::Probation;
 use engine::world::Pod;
 use jiff::Timestamp;
+use objects::cached::CachedBudget;
 use serde::Serialize;
 use view::pod::PodHealth;
 

@@ -1,11 +1,12 @@
 //! What Pods, Events and managed fields show. Unlike a status, they are current without the operator.
 
-use cluster::cached::event::{self, CachedEvent};
-use cluster::cached::replica_set::replica_failure;
-use cluster::{FIELD_MANAGER, Front};
 use engine::explain::{Details, PodProblem};
 use engine::health_check::crash_loop;
 use jiff::Timestamp;
+use objects::Front;
+use objects::cached::event::{self, CachedEvent};
+use objects::cached::replica_set::replica_failure;
+use objects::ownership::FIELD_MANAGER;
 use resources::progress::BatchReleaseProgress;
 use serde_json::Value;
 use view::warning::Warning;

@@ -1,10 +1,10 @@
 //! The commands for holds from outside the workload: Nodes, the group, and refused evictions.
 
-use cluster::Kind;
 use engine::explain::{Details, HeldBy};
 use engine::quantity::IntOrPercent;
 use engine::reason::Reason;
 use engine::world::{Budget, BudgetLimit};
+use objects::Kind;
 use resources::update_rules::GROUP;
 use serde_json::{Value, json};
 use view::kind;

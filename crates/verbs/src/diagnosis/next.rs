@@ -1,6 +1,5 @@
 //! Turns remedies into commands.
 
-use cluster::{Front, Kind};
 use engine::analysis::{self, Verdict};
 use engine::explain::{Details, HeldBy};
 use engine::history::ReleaseHistory;
@@ -9,6 +8,7 @@ use engine::reason::Reason;
 use engine::remedy::Remedy;
 use engine::rollback::old_pods_down;
 use engine::world::BudgetLimit;
+use objects::{Front, Kind};
 use resources::checks::impossible_name;
 use resources::update_rules::{
     ANNOTATIONS, GROUP, MAX_UNAVAILABLE, UPDATE_BY, UPDATE_LAST, UpdateRules,

@@ -1,6 +1,6 @@
 //! The facts of a Rollout or a StatefulsetRollout, for callers that treat both alike.
 
-use cluster::Front;
+use objects::Front;
 
 use super::StatefulsetRolloutFacts;
 use super::revision::Revision;

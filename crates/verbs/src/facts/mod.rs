@@ -35,7 +35,7 @@ impl StatefulsetRolloutFacts {
         let namespace = rollout.metadata.namespace.as_deref().unwrap_or(&session.namespace);
         let own = rollout.metadata.name.as_deref().unwrap_or_default();
         let name = rollout.spec.statefulset.name().unwrap_or(own);
-        let kind = cluster::Kind::StatefulSet;
+        let kind = objects::Kind::StatefulSet;
         let workload = WorkloadFacts::read(session, kind, namespace, name).await?;
         Ok(Self { rollout, raw, workload })
     }

@@ -1,8 +1,8 @@
 //! Revisions of a workload: ControllerRevisions, and the ReplicaSets of a Deployment.
 
-use cluster::kind::RevisionSource;
-use cluster::{Kind, rollback};
 use jiff::Timestamp;
+use objects::kind::RevisionSource;
+use objects::{Kind, rollback};
 use resources::rollout::names::{CONTROLLER_REVISION_HASH, POD_TEMPLATE_HASH};
 use resources::statefulset_rollout::pod_version;
 use serde_json::Value;

@@ -1,10 +1,10 @@
 //! Reads the objects around a Rollout.
 
-use cluster::Front;
 use engine::front::rollout::{ConditionKind, Phase};
 use engine::history::ReleaseHistory;
 use engine::reason::Reason;
 use engine::rejection::Rejection;
+use objects::Front;
 use resources::progress::RolloutProgress;
 use resources::rollout::Rollout;
 use resources::rollout::names::STABLE_REVISION;

@@ -2,18 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use cluster::cached::meta::Meta;
-use cluster::cached::replica_set::fingerprint;
-use cluster::cached::{CachedBudget, CachedPod, CachedReplicaSet};
-use cluster::kind::RevisionSource;
-use cluster::rollback::{clean, rejected};
-use cluster::workload::canary::{self, copy};
-use cluster::workload::template_fingerprint;
-use cluster::{Key, Kind};
 use engine::rejection::Rejection;
 use engine::world::Pod;
 use futures::try_join;
 use jiff::Timestamp;
+use objects::cached::meta::Meta;
+use objects::cached::{CachedBudget, CachedPod, CachedReplicaSet};
+use objects::kind::RevisionSource;
+use objects::rollback::{clean, rejected};
+use objects::template::{fingerprint, template_fingerprint};
+use objects::workload::canary::{self, copy};
+use objects::{Key, Kind};
 use serde_json::{Value, json};
 use view::kind;
 use view::workload::replicas;
@@ -183,7 +182,7 @@ impl WorkloadFacts {
         let wrapped = |template: &Value| json!({"spec": {"template": template}});
         let asked = wrapped(&template);
         let same =
-            |one: &&Revision| !cluster::workload::template_differs(&wrapped(&one.template), &asked);
+            |one: &&Revision| !objects::template::template_differs(&wrapped(&one.template), &asked);
         // A revision has the API server's defaults; a StatefulsetRollout's template may lack them.
         let defaulted = |one: &&Revision| {
             resources::statefulset_rollout::matches(&wrapped(&one.template), &asked)

@@ -50,7 +50,7 @@ async fn traffic_leaves_the_new_pods_a_grace_period_before_they_go() {
         session.create(INGRESSES, &ingress, "ingress").await.unwrap();
     }
     let lease = json!({
-        "metadata": {"name": cluster::elector::NAME},
+        "metadata": {"name": cluster::lease::elector::NAME},
         "spec": {"holderIdentity": "gone", "leaseDurationSeconds": 15, "renewTime": "2020-01-01T00:00:00.000000Z"},
     });
     session

@@ -22,7 +22,7 @@ async fn the_rollout_asks_for_exactly_what_runs() {
     let desired =
         resources::statefulset_rollout::desired(&serde_json::from_value(stored).unwrap()).unwrap();
     let live = session.get(&format!("{}/web", path("StatefulSet")), "set").await.unwrap();
-    assert!(!cluster::workload::template_differs(&live, desired.document()));
+    assert!(!objects::template::template_differs(&live, desired.document()));
     assert_eq!(resources::statefulset_rollout::immutable_changes(&live, desired.document()), []);
     assert_eq!(desired.document()["spec"]["replicas"], 3);
     assert!(adopt(&session, "web", CREATE).await.unwrap().message.ends_with("already"));

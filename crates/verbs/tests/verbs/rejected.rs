@@ -1,7 +1,7 @@
 //! What people see of a rejected revision, and what they can do about it.
 
-use cluster::workload::template_fingerprint;
 use fakeapi::{FakeApi, web};
+use objects::template::template_fingerprint;
 use resources::rejection::{ANNOTATION, RETRY, Record};
 use serde_json::{Value, json};
 use verbs::change::offer::offers;

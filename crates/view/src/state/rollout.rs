@@ -1,8 +1,8 @@
 //! The state of a Rollout, from its phase, conditions and step.
 
-use cluster::workload::hand_back::is_aborted;
 use engine::front::rollout::{ConditionKind, Phase, Reason, StepState};
 use jiff::SignedDuration;
+use objects::workload::hand_back::is_aborted;
 use resources::progress::{Condition, RolloutProgress};
 use resources::rollout::{Rollout, StepPause, StepPlan};
 use serde_json::Value;

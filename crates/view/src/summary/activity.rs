@@ -1,7 +1,7 @@
 //! Whether a rollout needs a person, and since when.
 
-use cluster::Front;
 use jiff::Timestamp;
+use objects::Front;
 
 use super::Summary;
 use crate::activity::Activity;

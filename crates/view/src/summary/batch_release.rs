@@ -1,8 +1,8 @@
 //! The summary of a BatchRelease that no Rollout owns.
 
-use cluster::Front;
 use engine::front::batch_release::{BatchState, ConditionKind, Phase};
 use kube::ResourceExt;
+use objects::Front;
 use resources::progress::BatchReleaseProgress;
 use resources::rollout::names::PAUSED;
 use resources::rollout::{BatchRelease, StepPlan};

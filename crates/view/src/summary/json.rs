@@ -1,8 +1,8 @@
 //! A summary as `-o json` prints it. Each resource has its own fields, and their names are an interface.
 
-use cluster::Front;
 use engine::front::statefulset_rollout::Phase;
 use jiff::Timestamp;
+use objects::Front;
 use resources::rejection::RejectedStatus;
 use serde::ser::SerializeMap;
 use serde::{Serialize, Serializer};

@@ -8,13 +8,13 @@ mod statefulset_rollout;
 mod status_name;
 mod words;
 
-use cluster::Front;
 use engine::explain::Details;
 use engine::front::batch_release::BatchState;
 use engine::reason::Reason;
 use engine::rejection::Rejection;
 use jiff::Timestamp;
 use kube::core::ObjectMeta;
+use objects::Front;
 use resources::group::GroupStatus;
 use resources::progress::{Share, Stranded};
 

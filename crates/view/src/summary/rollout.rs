@@ -1,10 +1,10 @@
 //! The summary of a Rollout.
 
-use cluster::workload::hand_back::is_aborted;
-use cluster::workload::min_ready_surge;
-use cluster::{Front, Kind};
 use engine::front::rollout::ConditionKind;
 use engine::reason::Reason;
+use objects::workload::hand_back::is_aborted;
+use objects::workload::min_ready_surge;
+use objects::{Front, Kind};
 use resources::progress::{BatchReleaseProgress, RolloutProgress, Share};
 use resources::rollout::Rollout;
 use resources::statefulset_rollout::pod_version;

@@ -1,8 +1,8 @@
 //! The summary of a StatefulsetRollout.
 
-use cluster::Front;
 use engine::front::statefulset_rollout::{ConditionKind, Phase};
 use engine::world::PodState;
+use objects::Front;
 use resources::progress::{Reported, StatefulsetRolloutProgress};
 use resources::statefulset_rollout::{StatefulsetRollout, pod_version};
 

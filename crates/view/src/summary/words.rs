@@ -1,6 +1,6 @@
 //! The parts of a summary in words.
 
-use cluster::Front;
+use objects::Front;
 
 use super::Summary;
 use crate::state::RolloutState;

@@ -1,7 +1,7 @@
 //! Events of a rollout, its BatchRelease, its workload and its Pods.
 
-use cluster::cached::event::one_line;
 use jiff::Timestamp;
+use objects::cached::event::one_line;
 use serde::Serialize;
 use serde_json::Value;
 use verbs::session::escaped;

@@ -5,7 +5,7 @@
 
 mod removal;
 
-use cluster::Kind;
+use objects::Kind;
 use operator::manifests::Install;
 use resources::rollout::WorkloadRef;
 use resources::rollout::names::{
@@ -170,7 +170,7 @@ impl HeldWorkload {
         Some(Self {
             of,
             spec: of.unheld_spec(workload),
-            in_canary_style: cluster::workload::canary::applies(workload),
+            in_canary_style: objects::workload::canary::applies(workload),
             kind: of.word().to_owned(),
             namespace: namespace(workload).to_owned(),
             name: name(workload).to_owned(),

@@ -14,9 +14,9 @@ mod rollout;
 use std::borrow::Cow;
 use std::path::PathBuf;
 
-use cluster::{Front, Kind};
 use manifests::ManifestSet;
 use manifests::object::{front, workload_kind};
+use objects::{Front, Kind};
 use serde_json::Value;
 use verbs::facts::rollout::RolloutFacts;
 use verbs::find::find;

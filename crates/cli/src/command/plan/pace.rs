@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use cluster::Kind;
-use cluster::cached::CachedBudget;
-use cluster::workload::min_ready_pace;
 use engine::front::Style;
 use engine::mover::replica_sets::Bounds;
 use engine::quantity::IntOrPercent;
+use objects::Kind;
+use objects::cached::CachedBudget;
+use objects::workload::min_ready_pace;
 use resources::rollout::StepPlan;
 use resources::rollout::names::DEPLOYMENT_STRATEGY;
 use resources::update_rules::UpdateRules;

@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use cluster::Kind;
-use cluster::cached::CachedBudget;
 use engine::analysis::StepShape;
 use engine::front::Style;
 use manifests::lint::budgets;
 use manifests::lint::steps::at_size;
+use objects::Kind;
+use objects::cached::CachedBudget;
 use resources::progress::RolloutProgress;
 use resources::rollout::{Rollout, StepPlan, ValidationContext, WorkloadRef, traffic, validate};
 use resources::update_rules::UpdateRules;

@@ -5,8 +5,7 @@ mod text;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cluster::cached::CachedBudget;
-use cluster::{Caches, Clock, Front, Key, Kind};
+use cluster::{Caches, Clock};
 use engine::analysis::StepShape;
 use engine::explain::Hold;
 use engine::front::statefulset_rollout::World;
@@ -15,6 +14,8 @@ use engine::reason::Reason;
 use engine::world::{Budget, Settings};
 use futures::future::join_all;
 use manifests::lint::budgets::block;
+use objects::cached::CachedBudget;
+use objects::{Front, Key, Kind};
 use resources::statefulset_rollout::{Desired, drift, immutable_changes};
 use serde::Serialize;
 use serde_json::{Value, json};

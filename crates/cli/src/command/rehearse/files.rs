@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use cluster::Kind;
 use manifests::ManifestSet;
 use manifests::object::name;
+use objects::Kind;
 use verbs::Session;
 
 use super::RehearseArgs;

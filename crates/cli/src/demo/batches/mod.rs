@@ -2,7 +2,8 @@
 
 mod picture;
 
-use cluster::{Clock, Front};
+use cluster::Clock;
+use objects::Front;
 use resources::rollout::names::IN_PROGRESSING;
 use serde_json::{Value, json};
 use verbs::change::RolloutVerb;

@@ -2,7 +2,8 @@
 
 mod picture;
 
-use cluster::{Clock, Front};
+use cluster::Clock;
+use objects::Front;
 use serde_json::{Value, json};
 use verbs::detail::statefulset_rollout::StatefulsetRolloutView;
 use verbs::facts::StatefulsetRolloutFacts;

@@ -10,6 +10,9 @@ use engine::rejection::Rejection;
 use engine::world::Uid;
 use http::Method;
 use kube::ResourceExt;
+use objects::rollback;
+use objects::subject::{Front, Subject};
+use objects::workload::{HoldChoice, HoldRequest, hand_back, held, lowered_min_ready, marked};
 use resources::rejection::{ANNOTATION as REJECTED, RETRY};
 use resources::rollout::engine::rollout as convert;
 use resources::rollout::names::{PLAN_HASH, ROLLOUT_FINALIZER, WORKLOAD_TYPE};
@@ -21,10 +24,7 @@ use super::{ActReport, ApiClient, Proceed};
 use crate::error::Error;
 use crate::observe::rollout::marks::WRITTEN_BY_ROLLOUT;
 use crate::observe::rollout::{LiveWorkload, Observed, marks};
-use crate::rollback;
-use crate::subject::{Front, Subject};
 use crate::wire::{self, ApiRequest, Content};
-use crate::workload::{HoldChoice, HoldRequest, hand_back, held, lowered_min_ready, marked};
 
 /// Carries out `action`. `proceed` is called before each request; anything but [`Proceed::Yes`] stops
 /// the action.

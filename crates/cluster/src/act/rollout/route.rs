@@ -5,15 +5,15 @@
 use engine::reason::Reason;
 use engine::traffic::{Routing, Targets, TrafficProblem};
 use http::Method;
+use objects::traffic::{Change, Objects, Part, Router, Write};
 use serde_json::{Value, json};
 use tracing::debug;
 
 use super::Writer;
+use crate::act::borrowed;
 use crate::act::work::managed;
 use crate::error::Error;
 use crate::observe::rollout::network::forbidden;
-use crate::ownership;
-use crate::traffic::{Change, Objects, Part, Router, Write};
 use crate::wire::{self, ApiRequest, Content};
 
 impl Writer<'_> {
@@ -67,7 +67,7 @@ impl Writer<'_> {
         };
         self.work.note(title, &written);
         if part.is_borrowed() {
-            match ownership::give_back(client, &object, &path, before, written).await {
+            match borrowed::give_back(client, &object, &path, before, written).await {
                 Ok(returned) => self.work.note(title, &returned),
                 Err(error) => debug!(%error, "the next reconcile gives the fields back"),
             }

@@ -3,11 +3,11 @@
 use engine::front::rollout::{
     ACCEPT_LOST_NODES, LostNodes, NodeCoverage, Status, WorkloadSummary, World,
 };
+use objects::workload::Snapshot;
 use resources::rollout::Rollout;
 
-use crate::cached::Resource;
-use crate::caches::Stores;
-use crate::workload::Snapshot;
+use crate::cache::Stores;
+use crate::cache::resource::Resource;
 
 /// `None` for other kinds.
 pub(super) fn read(
@@ -16,7 +16,7 @@ pub(super) fn read(
     world: &World,
 ) -> Option<NodeCoverage> {
     let key = seen.workload.as_ref().filter(|it| it.kind.is_on_nodes())?;
-    let (snapshot, workload) = (Snapshot::of(stores, key)?, world.workload.as_ref()?);
+    let (snapshot, workload) = (stores.snapshot(key)?, world.workload.as_ref()?);
     let accepted = [&seen.meta, &snapshot.seen.meta].into_iter().any(|meta| {
         meta.annotations.get(ACCEPT_LOST_NODES).is_some_and(|it| it == "true" || workload.is_at(it))
     });

@@ -1,13 +1,13 @@
 //! Reads which BatchRelease controls a workload from its annotations.
 
+use objects::cached::meta::Meta;
+use objects::json::annotation;
 use resources::rollout::Rollout;
 use resources::rollout::names::{CONTROL_INFO, IN_PROGRESSING};
 use serde_json::Value;
 
-use crate::cached::Resource;
-use crate::cached::meta::Meta;
-use crate::caches::Stores;
-use crate::workload::annotation;
+use crate::cache::Stores;
+use crate::cache::resource::Resource;
 
 /// Whether the workload is controlled by an existing BatchRelease that this Rollout does not own.
 /// That release will hand it back.

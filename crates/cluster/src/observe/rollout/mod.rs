@@ -12,29 +12,31 @@ pub use rejected::{RepeatContext, overtaken_rollback, repeat_context, stored_rej
 use std::sync::Arc;
 
 use engine::admit::workload::UpdateMode;
-use engine::front::batch_release::{Control, Original, is_held, original};
+use engine::front::batch_release::{Original, is_held, original};
 use engine::front::rollout as inner;
 use engine::rollback::{OnFailure, old_pods_down};
 use engine::world::{Strategy, Uid};
+use objects::cached::meta::Meta;
+use objects::cached::{CachedReplicaSet, CachedWorkload};
+use objects::json::annotation;
+use objects::key::Key;
+use objects::kind::Kind;
+use objects::subject::WorkloadKey;
+use objects::workload::{
+    Snapshot, WorkloadCounts, hand_back, held as is_still_held, is_blue_green, marked,
+    min_ready_pace, own_availability, raised_sets,
+};
 use resources::rollout::engine::rollout as convert;
 use resources::rollout::names::{IN_PROGRESSING, ROLLOUT_ID, SKIP_STEPS, WORKLOAD_TYPE};
 use resources::rollout::{BatchRelease, BatchReleaseSpec, Rollout};
 use resources::statefulset_rollout::{OWNER_ANNOTATION, StatefulsetRollout};
 use serde_json::Value;
 
-use crate::cached::meta::Meta;
-use crate::cached::{CachedReplicaSet, CachedWorkload, Resource};
-use crate::caches::{Caches, Stores};
-use crate::key::Key;
-use crate::kind::Kind;
-use crate::placement::engine_rules;
-use crate::readings::SlackReceipt;
-use crate::rollback;
-use crate::subject::WorkloadKey;
-use crate::workload::{
-    Ownership, Snapshot, WorkloadCounts, annotation, hand_back, held as is_still_held,
-    is_blue_green, leader, marked, min_ready_pace, own_availability, raised_sets,
-};
+use crate::cache::placement::engine_rules;
+use crate::cache::readings::SlackReceipt;
+use crate::cache::resource::Resource;
+use crate::cache::{Caches, Stores};
+use crate::observe::admission::leader;
 
 /// An observed Rollout: the engine's input, and the data needed to act on its decision.
 #[derive(Clone, Debug)]
@@ -131,8 +133,12 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::RolloutSettings) ->
     world.network = network::observe(&stores, seen, &rollout, &world);
     world.rejected = live.as_ref().and_then(|live| rejected::read(&stores, seen, live, &world));
     let policy = world.stored_rejected().map_or(world.rollout.on_failure, |_| OnFailure::RollBack);
-    let rollback_source =
-        rollback::source(&stores, seen.workload.as_ref(), policy, &world.status.history);
+    let rollback_source = crate::observe::restorable::revision_path(
+        &stores,
+        seen.workload.as_ref(),
+        policy,
+        &world.status.history,
+    );
     if rollback_source.is_none() {
         world.rollout.on_failure = OnFailure::Hold;
     }
@@ -195,7 +201,7 @@ fn workload(
         );
         return (Some(nothing(text)), None, inner::Evidence::default());
     };
-    let Some(snapshot) = Snapshot::of(stores, workload) else {
+    let Some(snapshot) = stores.snapshot(workload) else {
         let facts = workload.kind.facts();
         let served = stores.workloads.of(workload.kind).served().is_some();
         let text = format!(
@@ -206,7 +212,7 @@ fn workload(
         return (placeholder, None, inner::Evidence::default());
     };
     let reader = workload.kind.adapter(&snapshot.object).reader;
-    let body = reader.body(&snapshot, unclaimed(&snapshot.object));
+    let body = reader.body(&snapshot, hand_back::unclaimed(&snapshot.object));
     let (counted, evidence) = stable::read(reader, &snapshot, status);
     let releasing = status.phase == Some(inner::Phase::Progressing);
     let update = &body.workload.update_revision;
@@ -346,11 +352,6 @@ fn nothing(unsupported: String) -> inner::WorkloadSummary {
         rollout_id: None,
         labelled: false,
     }
-}
-
-/// Ownership does not affect how a workload is handed back.
-pub(crate) fn unclaimed(object: &Value) -> Ownership {
-    Ownership { control: Control::Free, in_progressing: marked(object) }
 }
 
 /// The message for a StatefulSet that a StatefulsetRollout already manages.

@@ -5,14 +5,15 @@ use std::collections::BTreeMap;
 use engine::front::rollout as inner;
 use engine::reason::Reason;
 use engine::traffic::{Network, Targets, TrafficProblem};
+use objects::cached::CachedPod;
+use objects::key::Key;
+use objects::traffic::review::Review;
+use objects::traffic::{Lookup, Objects, Part, Router};
 use resources::rollout::Rollout;
 
-use crate::cached::{CachedPod, Resource};
-use crate::caches::Stores;
-use crate::key::Key;
-use crate::traffic::cache::Access;
-use crate::traffic::review::Review;
-use crate::traffic::{Lookup, Objects, Part, Router};
+use crate::cache::Stores;
+use crate::cache::network::Access;
+use crate::cache::resource::Resource;
 
 /// `None` if the Rollout routes no traffic, or a kind has not been listed yet.
 pub(super) fn observe(

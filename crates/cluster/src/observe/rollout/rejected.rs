@@ -6,6 +6,12 @@ use engine::reason::Reason;
 use engine::rejection::{Rejection, is_failure};
 use engine::rollback::OnFailure;
 use jiff::Timestamp;
+use objects::json::annotation;
+use objects::kind::Kind;
+use objects::rollback::{self, rejected};
+use objects::subject::WorkloadKey;
+use objects::template::{fingerprint, template_differs};
+use objects::workload::{Snapshot, held, marked};
 use resources::rejection::{Record, holds_every_repeat};
 use resources::rollout::Rollout;
 use resources::rollout::engine::rollout::{engine_rollout, engine_rollout_status};
@@ -13,13 +19,9 @@ use resources::rollout::names::IN_PROGRESSING;
 use serde_json::{Value, json};
 
 use super::LiveWorkload;
-use crate::cached::Resource;
-use crate::cached::replica_set::fingerprint;
-use crate::caches::{Caches, Stores};
-use crate::kind::Kind;
-use crate::rollback::{self, rejected};
-use crate::subject::WorkloadKey;
-use crate::workload::{Snapshot, annotation, held, leader, marked, template_differs};
+use crate::cache::resource::Resource;
+use crate::cache::{Caches, Stores};
+use crate::observe::admission::leader;
 
 /// The rejection that the workload records, if this Rollout manages it.
 pub(super) fn read(
@@ -67,7 +69,7 @@ pub fn repeat_context(
     let status = rollout.status.as_ref().map(engine_rollout_status).unwrap_or_default();
     let can_be_held = status.phase == Some(Phase::Healthy)
         && [old, new].iter().all(|it| has_lasting_hold(workload.kind, it))
-        && Snapshot::of(&stores, workload).is_some_and(|it| is_rolled_back(&it, old))
+        && stores.snapshot(workload).is_some_and(|it| is_rolled_back(&it, old))
         && can_restore(&stores, workload, &status);
     Some(RepeatContext { holds_every_repeat: holds_every_repeat(&rollout.metadata), can_be_held })
 }
@@ -94,7 +96,7 @@ pub fn overtaken_rollback(
     let [old, new] = [old, new].map(|it| &it["spec"]["template"]);
     let overtakes = engine_rollout(rollout, None).on_failure == OnFailure::RollBack
         && status.condition(ConditionKind::Progressing)?.reason == Reason::InRolling
-        && has_template(&Snapshot::of(&stores, workload)?, status.history.stable()?, new);
+        && has_template(&stores.snapshot(workload)?, status.history.stable()?, new);
     let rejection = Rejection::new(&status.canary.as_ref()?.canary_revision, &failure.message, now);
     rejected::entry(overtakes.then_some(&rejection), old, new)
 }
@@ -139,5 +141,11 @@ fn is_rolled_back(snapshot: &Snapshot<'_>, stored: &Value) -> bool {
 }
 
 fn can_restore(stores: &Stores, workload: &WorkloadKey, status: &Status) -> bool {
-    rollback::source(stores, Some(workload), OnFailure::RollBack, &status.history).is_some()
+    crate::observe::restorable::revision_path(
+        stores,
+        Some(workload),
+        OnFailure::RollBack,
+        &status.history,
+    )
+    .is_some()
 }

@@ -1,16 +1,15 @@
 //! Reviews a Rollout's routing with what the caches show around it.
 
 use engine::front::rollout as inner;
+use objects::labels::Labels;
+use objects::subject::WorkloadKey;
+use objects::traffic::review::{Review, Surroundings, Workload};
+use objects::traffic::{Lookup, Router};
 use resources::rollout::Rollout;
 
-use crate::cached::Resource;
-use crate::cached::labels::Labels;
-use crate::caches::Stores;
-use crate::subject::WorkloadKey;
-use crate::traffic::cache::Access;
-use crate::traffic::review::{Review, Surroundings, Workload};
-use crate::traffic::{Lookup, Router};
-use crate::workload::Snapshot;
+use crate::cache::Stores;
+use crate::cache::network::Access;
+use crate::cache::resource::Resource;
 
 pub(super) fn read(
     stores: &Stores,
@@ -20,7 +19,7 @@ pub(super) fn read(
 ) -> Review {
     let namespace = seen.meta.namespace.as_str();
     let look_up = |lookup| stores.networks.look_up(lookup, namespace);
-    let own = seen.workload.as_ref().and_then(|key| Some((key, Snapshot::of(stores, key)?)));
+    let own = seen.workload.as_ref().and_then(|key| Some((key, stores.snapshot(key)?)));
     let releases = world.status.phase == Some(inner::Phase::Progressing);
     let around = Surroundings {
         classes: look_up(Lookup::IngressClasses),

@@ -6,9 +6,9 @@
 use std::collections::BTreeMap;
 
 use engine::front::rollout::{ConditionKind, Evidence, Phase, Status, StepState};
+use objects::workload::{Reader, Snapshot, WorkloadCounts};
 
 use super::marks;
-use crate::workload::{Reader, Snapshot, WorkloadCounts};
 
 /// The counts of the workload, and what its Pods and marks tell.
 pub(super) fn read(

@@ -14,7 +14,7 @@ use std::collections::VecDeque;
 
 use cluster::act::batch_release::act;
 use cluster::observe::batch_release::{BatchReleaseSettings, Observed, observe};
-use cluster::{ActReport, Front, Key, PendingWrites, Proceed, Subject};
+use cluster::{ActReport, PendingWrites, Proceed};
 use engine::action::PodAction;
 use engine::front::batch_release::{
     Action, Control, HoldBy, Label, Mark, Mechanism, Original, Rolling, Target, TargetWorkload,
@@ -23,6 +23,7 @@ use engine::mover::replica_sets::ReplicaSetWrite as Size;
 use engine::quantity::IntOrPercent;
 use engine::traits::KindTraits;
 use engine::world::{Outcome, Settings, Strategy, Uid};
+use objects::{Front, Key, Subject};
 use serde_json::{Value, json};
 
 use super::fake_cluster::{FakeCluster, nothing};

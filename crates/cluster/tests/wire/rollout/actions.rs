@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use cluster::ActReport;
 use cluster::act::history;
 use cluster::act::rollout::act;
-use cluster::status;
+use cluster::act::status;
 use cluster::{Error, Proceed};
 use engine::front::rollout::{Action, Phase, Policy, ReleasePlan, StepState, decide};
 use engine::quantity::IntOrPercent;

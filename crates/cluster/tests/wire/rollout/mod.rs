@@ -6,9 +6,9 @@ mod kruise;
 mod observe;
 mod actions;
 
-use cluster::Key;
 use cluster::observe::rollout::{Observed, observe};
 use engine::front::rollout::{RolloutSettings, WorkloadSummary};
+use objects::Key;
 use serde_json::{Value, json};
 
 use super::fake_cluster::{FakeCluster, nothing};

@@ -17,9 +17,9 @@
 
 mod rejections;
 
-use cluster::Kind;
-use cluster::autoscaler::{DISABLED, OWN_SCALE_UP};
-use cluster::traffic::PINNED;
+use cluster::act::autoscaler::{DISABLED, OWN_SCALE_UP};
+use objects::Kind;
+use objects::traffic::PINNED;
 use resources::checks;
 use resources::rejection::ANNOTATION as REJECTED;
 use resources::rollout::names::{ABORTED, CONTROL_INFO, IN_PROGRESSING, ROLLOUT_ID, WORKLOAD_TYPE};
@@ -225,7 +225,7 @@ fn condition(kind: Kind) -> String {
     )
 }
 
-/// Recognises the update of [`cluster::workload::hand_back::abort`], as CEL. It has to pass while the operator
+/// Recognises the update of [`objects::workload::hand_back::abort`], as CEL. It has to pass while the operator
 /// is down. Its annotation names the resourceVersion that it replaces, so one that stays on the workload or is
 /// copied into a manifest exempts no later update.
 fn abort(kind: Kind) -> String {

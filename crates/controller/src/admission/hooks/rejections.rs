@@ -1,6 +1,6 @@
 //! The webhooks for updates that concern a rejected revision, and must pass while the operator is down.
 
-use cluster::Kind;
+use objects::Kind;
 use resources::rejection::ANNOTATION;
 use serde_json::{Value, json};
 

@@ -5,11 +5,12 @@
 
 use cluster::observe::repeat;
 use cluster::observe::rollout::{repeat_context, stored_rejection};
-use cluster::rollback::{ROLLOUT_TEMPLATE, rejected};
-use cluster::workload::{annotation, template_differs};
-use cluster::{Key, Kind, WorkloadKey, ownership};
 use engine::admit::rejected::{Intent, SameTemplate};
 use engine::rejection::Rejection;
+use objects::json::annotation;
+use objects::rollback::rejected;
+use objects::template::{ROLLOUT_TEMPLATE, template_differs};
+use objects::{Key, Kind, WorkloadKey, ownership};
 use resources::rejection::{ANNOTATION, HOLD_REJECTED, RETRY, Record};
 use serde_json::{Value, json};
 

@@ -6,16 +6,16 @@
 pub(super) mod intent;
 mod refusal;
 
+use cluster::observe::admission::admission_context;
 use cluster::observe::rollout::{RepeatContext, overtaken_rollback, repeat_context};
-use cluster::rollback::{WORKLOAD_TEMPLATE, leftovers, rejected};
-use cluster::workload::{
-    HoldRequest, KeepHeld, admission_context, annotation, hand_back, is_blue_green, label,
-    template_differs, template_fingerprint, unmark,
-};
-use cluster::{Kind, WorkloadKey, ownership};
 use engine::admit::rejected::{Template, Update, Verdict, judge};
 use engine::admit::workload::Owners;
 use engine::rejection::Rejection;
+use objects::json::annotation;
+use objects::rollback::{leftovers, rejected};
+use objects::template::{WORKLOAD_TEMPLATE, template_differs, template_fingerprint};
+use objects::workload::{HoldRequest, KeepHeld, hand_back, is_blue_green, label, unmark};
+use objects::{Kind, WorkloadKey, ownership};
 use resources::rejection::{ANNOTATION, RETRY, Record};
 use resources::rollout::names::{
     ABORTED, CONTROL_INFO, IN_PROGRESSING, RESTORED_FIELDS, ROLLOUT_ID, SKIP_STEPS, WORKLOAD_TYPE,

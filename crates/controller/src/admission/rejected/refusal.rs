@@ -1,7 +1,7 @@
 //! The updates that are refused while a revision is held, because they would give it Pods.
 
-use cluster::WorkloadKey;
 use engine::rejection::Rejection;
+use objects::WorkloadKey;
 use resources::rejection::Record;
 
 use crate::admission::answer::ReviewResult;

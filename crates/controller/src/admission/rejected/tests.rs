@@ -1,7 +1,7 @@
-use cluster::workload::HoldChoice;
-use cluster::{Key, rollback};
 use engine::front::Style;
 use jiff::Timestamp;
+use objects::workload::HoldChoice;
+use objects::{Key, rollback};
 
 use super::*;
 

@@ -11,9 +11,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, RwLockReadGuard};
 use std::time::Duration;
 
-use cluster::Kind;
-use cluster::watch::{Source, WatchUpdate};
+use cluster::watch::WatchUpdate;
 use kube::Client;
+use objects::Kind;
+use objects::source::Source;
 use release::decide::namespace::NamespaceSet;
 use release::live::ObjectKind;
 use release::model::{Moment, RolloutKey, RolloutKind};

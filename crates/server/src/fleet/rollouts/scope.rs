@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use cluster::Kind;
 use cluster::watch::WatchUpdate;
+use objects::Kind;
 use release::model::{Moment, RolloutKind};
 use view::Activity;
 

@@ -1,8 +1,8 @@
 //! What the index keeps of each object that a watch reports.
 
 use bedrock::{IDENTITY_ANNOTATION, SERVICE_LABEL};
-use cluster::Kind;
-use cluster::watch::Watched;
+use objects::Kind;
+use objects::source::Watched;
 use release::figure::grouped;
 use release::model::Moment;
 use resources::rollout::Rollout;

@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use cluster::cached::CachedPod;
-use cluster::watch::{Source, WatchUpdate, watch};
+use cluster::watch::{WatchUpdate, watch};
 use futures::future::join;
 use kube::Client;
+use objects::cached::CachedPod;
+use objects::source::Source;
 use release::decide::operator::absence;
 use release::model::Moment;
 use tokio::sync::watch::Receiver;

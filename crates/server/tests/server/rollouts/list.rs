@@ -3,8 +3,9 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use cluster::{Clock, Kind};
+use cluster::Clock;
 use futures::future::join_all;
+use objects::Kind;
 use release::ErrorCode;
 use release::model::{GapKind, RolloutKey, RolloutQuery, RolloutRequest};
 use release::settings::ClusterSettings;

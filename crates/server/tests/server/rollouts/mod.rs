@@ -9,7 +9,8 @@ mod without_operator;
 
 use std::time::Duration;
 
-use cluster::{Clock, Kind};
+use cluster::Clock;
+use objects::Kind;
 use release::model::{
     RolloutDetail, RolloutKey, RolloutKind, RolloutOffer, RolloutOutcome, RolloutQuery,
     RolloutRequest, RolloutRow,
@@ -53,7 +54,7 @@ impl<'a> App<'a> {
 
     fn rollouts(self) -> String {
         let front =
-            self.kind.map_or(cluster::Front::StatefulsetRollout, |_| cluster::Front::Rollout);
+            self.kind.map_or(objects::Front::StatefulsetRollout, |_| objects::Front::Rollout);
         verbs::resource::collection(front, Some(self.namespace))
     }
 

@@ -4,8 +4,8 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 
 use axum::extract::Request;
-use cluster::Kind;
 use http::{Method, StatusCode};
+use objects::Kind;
 use release::ErrorCode;
 use release::model::{GapKind, PodQuery, RolloutQuery};
 use serde_json::{Value, json};

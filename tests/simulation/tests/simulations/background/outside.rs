@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use cluster::{Front, Key, Leadership, Subject};
+use cluster::Leadership;
 use controller::{Context, Controller, ControllerSettings, Metrics, Triggers};
+use objects::{Front, Key, Subject};
 use serde_json::Value;
 use simulation::{Harness, in_virtual_time, wait_for};
 use tokio::sync::{oneshot, watch};

@@ -2,7 +2,7 @@
 //!
 //! None deletes a Namespace: it may hold the release server's volume, and Secrets of the user.
 
-use cluster::Kind;
+use objects::Kind;
 use operator::manifests::Install;
 use serde_json::Value;
 

@@ -96,7 +96,7 @@ async fn check(kind: &str) {
         workload(&session, kind).await;
         let workload = format!("{}/web", path(kind));
         let before = session.get(&workload, "web").await.unwrap();
-        let of = cluster::Kind::of("apps", kind).unwrap();
+        let of = objects::Kind::of("apps", kind).unwrap();
         let stable =
             WorkloadFacts::read(&session, of, "default", "web").await.unwrap().unwrap().update;
         release(&session, kind, "web:v2").await;

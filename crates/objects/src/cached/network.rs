@@ -1,0 +1,65 @@
+//! Cached Services, Ingresses and HTTPRoutes. Few are ever read, so each is kept as text.
+
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use crate::json::LAST_APPLIED;
+use crate::key::Key;
+use crate::labels::Labels;
+use crate::source::Watched;
+
+/// A Service, an Ingress, an HTTPRoute, or an object that is looked up for them.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(from = "Value")]
+pub struct CachedNetworkObject {
+    /// Namespace and name.
+    pub key: Key,
+    pub resource_version: String,
+    /// Whether Sluice owns a part of the spec. See [`crate::ownership`].
+    pub borrowed: bool,
+    /// A Service's selector.
+    pub selector: Labels,
+    /// Metadata, spec, a ConfigMap's data, and the status of a route's parents.
+    text: Box<str>,
+}
+
+impl From<Value> for CachedNetworkObject {
+    fn from(mut object: Value) -> Self {
+        let mut take = |pointer| object.pointer_mut(pointer).map(Value::take).unwrap_or_default();
+        let borrowed = crate::ownership::any_borrowed(take("/metadata/managedFields"));
+        let (mut metadata, spec, parents) =
+            (take("/metadata"), take("/spec"), take("/status/parents"));
+        let data = take("/data");
+        if let Some(fields) = metadata.as_object_mut() {
+            fields.retain(|key, value| !value.is_null() && key != "creationTimestamp");
+        }
+        if let Some(all) = metadata.get_mut("annotations").and_then(Value::as_object_mut) {
+            all.remove(LAST_APPLIED);
+        }
+        let mut kept = json!({"metadata": metadata, "spec": spec, "status": {"parents": parents}});
+        if !data.is_null() {
+            kept["data"] = data;
+        }
+        let field = |name: &str| metadata[name].as_str().unwrap_or_default().to_owned();
+        Self {
+            key: Key::new(field("namespace"), field("name")),
+            resource_version: field("resourceVersion"),
+            borrowed: borrowed.unwrap_or_default(),
+            selector: Labels::deserialize(&spec["selector"]).unwrap_or_default(),
+            text: kept.to_string().into(),
+        }
+    }
+}
+
+impl CachedNetworkObject {
+    /// Parses it.
+    pub fn tree(&self) -> Value {
+        serde_json::from_str(&self.text).unwrap_or_default()
+    }
+}
+
+impl Watched for CachedNetworkObject {
+    fn resource_version(&self) -> &str {
+        &self.resource_version
+    }
+}

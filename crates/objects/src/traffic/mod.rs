@@ -1,0 +1,56 @@
+//! The Services and routes of a Rollout.
+//!
+//! `service`, `gateway` and `ingress` are functions from JSON to JSON. [`Router`] joins them: it says which
+//! writes make the objects say a `Routing`, what they say now, and what is in the way. The operator observes
+//! and acts through it, and so does `sluice abort`.
+
+mod gateway;
+mod generated;
+mod ingress;
+mod lookup;
+mod objects;
+mod problems;
+pub mod review;
+mod router;
+mod service;
+#[cfg(test)]
+mod tests;
+
+use resources::rollout::traffic::{CANARY_SUFFIX, StepRules};
+use serde_json::Value;
+
+pub use self::lookup::Lookup;
+pub use self::objects::{Objects, Part, SOURCES};
+pub use self::router::{Change, Router, Write};
+pub use self::service::{PINNED, is_revision_label, with_pin_kept};
+
+/// What a route sends to the canary Service: a `Split` with the rules of its step.
+#[derive(Clone, Debug, Default, PartialEq)]
+struct Share {
+    /// In percent; `None` where only matches select requests.
+    weight: Option<u8>,
+    /// The step that the rules come from.
+    step: Option<u32>,
+    rules: StepRules,
+}
+
+/// The name of the Service or Ingress that Sluice creates beside the user's.
+fn canary_name(name: &str) -> String {
+    format!("{name}{CANARY_SUFFIX}")
+}
+
+/// The items of a list that may be absent.
+fn items(list: &Value) -> &[Value] {
+    list.as_array().map_or(&[], Vec::as_slice)
+}
+
+/// A string that may be absent.
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+fn remove(object: &mut Value, key: &str) {
+    if let Some(fields) = object.as_object_mut() {
+        fields.remove(key);
+    }
+}
