@@ -64,8 +64,6 @@ pub type WakeFn = Box<dyn Fn(&Subject, Trigger) + Send + Sync>;
 pub struct Caches {
     stores: Mutex<Stores>,
     wakes: WakeFn,
-    /// Whether any subject needs the labels of Nodes.
-    pub(crate) nodes_needed: tokio::sync::watch::Sender<bool>,
 }
 
 /// The data behind the lock of [`Caches`].
@@ -137,11 +135,7 @@ impl Caches {
     /// Creates empty caches. `wakes` is first called when all kinds have been listed, once for
     /// every subject, and then for each subject that a change affects.
     pub fn new(wakes: WakeFn) -> Arc<Self> {
-        Arc::new(Self {
-            stores: Mutex::default(),
-            wakes,
-            nodes_needed: tokio::sync::watch::Sender::new(false),
-        })
+        Arc::new(Self { stores: Mutex::default(), wakes })
     }
 
     /// The watches that feed the tables, in a fixed order; each runs until dropped. `namespace` is

@@ -17,13 +17,12 @@ use objects::node::CachedNode;
 use objects::scheduling;
 use objects::subject::Subject;
 use serde_json::Value;
-use tokio::sync::Notify;
 use tracing::info;
 
-use crate::backoff::Backoff;
 use crate::cache::triggers::Woken;
 use crate::cache::{Caches, Stores, Trigger};
-use crate::watch::{WatchUpdate, watch};
+use crate::watch::WatchUpdate;
+use crate::watch::on_demand::{OnDemand, WatchReport, WatchRequest};
 
 /// What is known of the Nodes, and who needs it.
 pub(crate) struct Nodes {
@@ -32,6 +31,7 @@ pub(crate) struct Nodes {
     /// Whether the first answer is still to come. Until then, a dead Node's Pods would look like failures.
     pub(crate) awaited: bool,
     needed_by: BTreeSet<Subject>,
+    watch: OnDemand<CachedNode>,
 }
 
 impl Default for Nodes {
@@ -41,6 +41,7 @@ impl Default for Nodes {
             access: NodeAccess::Loading,
             awaited: false,
             needed_by: BTreeSet::new(),
+            watch: OnDemand::default(),
         }
     }
 }
@@ -69,15 +70,12 @@ impl Nodes {
 impl Caches {
     /// Says whether a subject needs the labels of Nodes. While it does, it is woken when they change.
     pub fn need_nodes(&self, subject: &Subject, needed: bool) {
-        let mut stores = self.lock();
-        let needed_by = &mut stores.nodes.needed_by;
-        let changed = match needed {
-            true => needed_by.insert(subject.clone()),
-            false => needed_by.remove(subject),
+        let nodes = &mut self.lock().nodes;
+        match needed {
+            true => nodes.needed_by.insert(subject.clone()),
+            false => nodes.needed_by.remove(subject),
         };
-        if changed {
-            self.nodes_needed.send_replace(!needed_by.is_empty());
-        }
+        nodes.watch.set_needed(!nodes.needed_by.is_empty());
     }
 
     /// Watches the Nodes until that is refused, and then whenever a subject [needs](Self::need_nodes) them.
@@ -88,26 +86,26 @@ impl Caches {
         namespace: Option<&str>,
         seed: u64,
     ) -> BoxFuture<'static, ()> {
+        let caches = Arc::clone(self);
+        let store = move |report| match report {
+            WatchReport::Update(update) => caches.store_nodes(update),
+            WatchReport::Overdue => {}
+            WatchReport::Stopped => {
+                let nodes = &mut caches.lock().nodes;
+                nodes.by_name.clear();
+                nodes.access = NodeAccess::Loading;
+            }
+        };
+        let request = WatchRequest::new(client, CachedNode::SOURCE, None, seed);
+        let on_demand = self.lock().nodes.watch.run(request, Box::new(store));
         let (caches, client, always) = (Arc::clone(self), client.clone(), namespace.is_none());
-        let mut needed = self.nodes_needed.subscribe();
         self.lock().nodes.awaited = always;
         async move {
             if always {
                 caches.feed_nodes(&client, seed, |access| access == NodeAccess::Forbidden).await;
                 info!("Nodes may not be read; going by what the Pods show of them");
             }
-            while needed.wait_for(|needed| *needed).await.is_ok() {
-                info!("watching Nodes");
-                tokio::select! {
-                    biased;
-                    _ = needed.wait_for(|needed| !needed) => {}
-                    () = caches.follow_nodes(&client, seed) => {}
-                }
-                info!("no rollout needs Nodes any more");
-                let nodes = &mut caches.lock().nodes;
-                nodes.by_name.clear();
-                nodes.access = NodeAccess::Loading;
-            }
+            on_demand.await;
         }
         .boxed()
     }
@@ -122,33 +120,23 @@ impl Caches {
         scheduling::unheld_change(old, new, self.lock().nodes.all().map(Vec::from_iter), false)
     }
 
-    /// Starts with a new list after each refusal: a watch that is merely open again may yet be refused.
-    async fn follow_nodes(&self, client: &Client, seed: u64) {
-        let mut backoff = Backoff::new(seed);
-        loop {
-            self.feed_nodes(client, seed, |access| access == NodeAccess::Forbidden).await;
-            tokio::time::sleep(backoff.pause()).await;
-        }
-    }
-
     /// Lists and watches until a list or a refusal leaves the access as `until` wants it.
     async fn feed_nodes(&self, client: &Client, seed: u64, until: fn(NodeAccess) -> bool) {
-        let reached = Notify::new();
-        let on_update = |update: WatchUpdate<CachedNode>| {
-            let answered = matches!(update, WatchUpdate::All(..) | WatchUpdate::Broken { .. });
-            self.change(|stores, woken| {
-                stores.update_nodes(update, woken);
-                stores.nodes.awaited &= !answered;
-                if answered && until(stores.nodes.access) {
-                    reached.notify_one();
-                }
-            });
+        let mut is_last = |update: WatchUpdate<CachedNode>| {
+            let answered = is_answer(&update);
+            self.store_nodes(update);
+            answered && until(self.lock().nodes.access)
         };
-        tokio::select! {
-            biased;
-            () = reached.notified() => {}
-            () = watch(client.clone(), CachedNode::SOURCE, None, seed, on_update) => {}
-        }
+        WatchRequest::new(client, CachedNode::SOURCE, None, seed)
+            .until::<CachedNode>(&mut is_last)
+            .await;
+    }
+
+    fn store_nodes(&self, update: WatchUpdate<CachedNode>) {
+        self.change(|stores, woken| {
+            stores.nodes.awaited &= !is_answer(&update);
+            stores.update_nodes(update, woken);
+        });
     }
 }
 
@@ -224,4 +212,8 @@ impl Stores {
             !node.deleted || used.contains(name)
         });
     }
+}
+
+fn is_answer(update: &WatchUpdate<CachedNode>) -> bool {
+    matches!(update, WatchUpdate::All(..) | WatchUpdate::Broken { .. })
 }

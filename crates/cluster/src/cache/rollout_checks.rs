@@ -8,18 +8,17 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use engine::analysis::Spec;
-use futures::FutureExt;
 use futures::future::BoxFuture;
 use kube::Client;
 use objects::cached::check::CachedCheck;
 use objects::key::Key;
 use objects::subject::{Front, Subject};
-use tracing::info;
 
 use crate::cache::Caches;
 use crate::cache::table::Row;
 use crate::cache::table::Table;
-use crate::watch::{WatchUpdate, watch};
+use crate::watch::WatchUpdate;
+use crate::watch::on_demand::{OnDemand, WatchReport, WatchRequest};
 
 /// The RolloutChecks, and who names them.
 #[derive(Default)]
@@ -28,8 +27,7 @@ pub(crate) struct RolloutChecks {
     /// Whether the first list was refused.
     forbidden: bool,
     named_by: BTreeMap<Subject, Key>,
-    /// Whether there is any such subject.
-    needed: tokio::sync::watch::Sender<bool>,
+    watch: OnDemand<CachedCheck>,
 }
 
 impl RolloutChecks {
@@ -42,7 +40,7 @@ impl RolloutChecks {
             None => self.named_by.remove(subject),
         };
         let now = !self.named_by.is_empty();
-        self.needed.send_if_modified(|needed| std::mem::replace(needed, now) != now);
+        self.watch.set_needed(now);
     }
 
     /// The checks of this name, or why there are none and what to do. `None` until that is known.
@@ -102,28 +100,22 @@ impl Caches {
         namespace: Option<&str>,
         seed: u64,
     ) -> BoxFuture<'static, ()> {
-        let (caches, client, namespace) =
-            (Arc::clone(self), client.clone(), namespace.map(str::to_owned));
-        let mut needed = self.lock().rollout_checks.needed.subscribe();
-        async move {
-            while needed.wait_for(|needed| *needed).await.is_ok() {
-                info!("watching RolloutChecks");
-                let on_update = |update| {
-                    let woken = caches.lock().rollout_checks.update(update);
-                    for subject in &woken {
-                        caches.wake(subject);
-                    }
-                };
-                tokio::select! {
-                    biased;
-                    _ = needed.wait_for(|needed| !needed) => {}
-                    () = watch(client.clone(), CachedCheck::SOURCE, namespace.clone(), seed, on_update) => {}
+        let caches = Arc::clone(self);
+        let store = move |report| match report {
+            WatchReport::Update(update) => {
+                let woken = caches.lock().rollout_checks.update(update);
+                for subject in &woken {
+                    caches.wake(subject);
                 }
+            }
+            WatchReport::Overdue => {}
+            WatchReport::Stopped => {
                 let checks = &mut caches.lock().rollout_checks;
                 (checks.table, checks.forbidden) = Default::default();
             }
-        }
-        .boxed()
+        };
+        let request = WatchRequest::new(client, CachedCheck::SOURCE, namespace, seed);
+        self.lock().rollout_checks.watch.run(request, Box::new(store))
     }
 }
 

@@ -11,6 +11,7 @@
 //! - needs full metadata, most of which we would discard for each Pod.
 
 mod definition;
+pub(crate) mod on_demand;
 
 use std::time::Duration;
 

@@ -22,6 +22,7 @@ use crate::cache::table::Row;
 use crate::cache::table::{RowChange, Table};
 use crate::cache::triggers::Woken;
 use crate::watch::WatchUpdate;
+use crate::watch::on_demand::OnDemand;
 
 const KINDS: usize = SOURCES.len() + Lookup::ALL.len();
 
@@ -39,7 +40,7 @@ struct Followed {
     forbidden: bool,
     /// The time for the first list of a look-up is over.
     overdue: bool,
-    needed: tokio::sync::watch::Sender<bool>,
+    watch: OnDemand<CachedNetworkObject>,
 }
 
 /// The objects of one Rollout.
@@ -119,7 +120,7 @@ impl Networks {
         }
         for (index, kind) in self.kinds.iter().enumerate() {
             let now = self.needs.values().any(|need| need.reads(index));
-            kind.needed.send_if_modified(|needed| std::mem::replace(needed, now) != now);
+            kind.watch.set_needed(now);
         }
     }
 
