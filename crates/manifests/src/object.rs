@@ -3,16 +3,10 @@
 use objects::cached::CachedBudget;
 use objects::{Front, Kind};
 use resources::checks;
+use resources::rollout::traffic::kinds::NetworkKind;
 use resources::rollout::{Version, to_stored};
 use serde::Deserialize;
 use serde_json::{Value, json};
-
-/// `apiVersion` and `kind` of what a Rollout with traffic routing reads and writes.
-pub const ROUTING: [(&str, &str); 3] = [
-    ("v1", "Service"),
-    ("networking.k8s.io/v1", "Ingress"),
-    ("gateway.networking.k8s.io/v1", "HTTPRoute"),
-];
 
 pub fn name(object: &Value) -> &str {
     object["metadata"]["name"].as_str().unwrap_or_default()
@@ -101,9 +95,6 @@ pub fn has_routing(rollout: &Value) -> bool {
 
 /// Whether it is a Service or a route, in any version of its group.
 pub(crate) fn is_routing(object: &Value) -> bool {
-    fn group(version: &str) -> Option<&str> {
-        version.split_once('/').map(|(group, _)| group)
-    }
-    let own = object["apiVersion"].as_str().and_then(group);
-    ROUTING.iter().any(|(version, kind)| object["kind"] == *kind && own == group(version))
+    let field = |name: &str| object[name].as_str().unwrap_or_default();
+    NetworkKind::all().any(|it| it.is(field("apiVersion"), field("kind")))
 }

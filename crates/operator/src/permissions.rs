@@ -7,9 +7,12 @@
 //! The operator also reads `/version` and discovery at startup. Every authenticated account may do
 //! that, so they are not listed.
 
+use std::sync::LazyLock;
+
 use crate::{certificates, registration};
 use cluster::lease::elector;
 use resources::rollout::names::KRUISE_LEASE;
+use resources::rollout::traffic::kinds::CUSTOM;
 use serde_json::{Value, json};
 
 /// Verbs on one resource.
@@ -263,7 +266,7 @@ pub const NODES: &[Rule] = &[Rule {
 
 /// Rules for `trafficRoutings`, in every served namespace. They are optional, because whoever may write Services
 /// and routes can redirect any request.
-pub const TRAFFIC: &[Rule] = &[
+const TRAFFIC: &[Rule] = &[
     Rule {
         group: "",
         resource: "services",
@@ -295,7 +298,7 @@ pub const TRAFFIC: &[Rule] = &[
 ];
 
 /// The rules that go with [`TRAFFIC`] outside the served namespaces.
-pub const TRAFFIC_LOOKUPS: &[Rule] = &[
+const TRAFFIC_LOOKUPS: &[Rule] = &[
     Rule {
         group: "networking.k8s.io",
         resource: "ingressclasses",
@@ -447,6 +450,36 @@ pub const OWNERSHIP: &[Rule] = &[
     },
 ];
 
+/// The rules for traffic routing, with those for each kind of `customNetworkRefs`.
+pub fn traffic() -> &'static [Rule] {
+    static RULES: LazyLock<Vec<Rule>> = LazyLock::new(|| {
+        let custom = CUSTOM.iter().map(|kind| Rule {
+            group: kind.group(),
+            resource: kind.plural,
+            verbs: &["get", "list", "watch", "patch"],
+            name: None,
+            why: "route a share, and restore the object",
+        });
+        TRAFFIC.iter().copied().chain(custom).collect()
+    });
+    &RULES
+}
+
+/// The rules that go with [`traffic`] outside the served namespaces.
+pub fn traffic_lookups() -> &'static [Rule] {
+    static RULES: LazyLock<Vec<Rule>> = LazyLock::new(|| {
+        let custom = CUSTOM.iter().filter_map(|kind| kind.definition).map(|name| Rule {
+            group: "apiextensions.k8s.io",
+            resource: "customresourcedefinitions",
+            verbs: &["list", "watch"],
+            name: Some(name),
+            why: "notice when the kind is installed",
+        });
+        TRAFFIC_LOOKUPS.iter().copied().chain(custom).collect()
+    });
+    &RULES
+}
+
 impl Rule {
     /// An item of `rules` of a Role or ClusterRole.
     pub(crate) fn written(&self) -> Value {
@@ -468,9 +501,17 @@ mod tests {
 
     #[test]
     fn no_rule_has_a_wildcard() {
-        for rule in
-            [SERVED, NODES, TRAFFIC, TRAFFIC_LOOKUPS, ELECTION, AUTHORITY, REGISTRATION, OWNERSHIP]
-                .concat()
+        for rule in [
+            SERVED,
+            NODES,
+            traffic(),
+            traffic_lookups(),
+            ELECTION,
+            AUTHORITY,
+            REGISTRATION,
+            OWNERSHIP,
+        ]
+        .concat()
         {
             let all = |word: &str| word.contains('*');
             assert!(!all(rule.group) && !all(rule.resource), "{rule:?}");

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use manifests::object::{ROUTING, front, is_budget, selects, workload_kind};
+use manifests::object::{front, is_budget, selects, workload_kind};
 use manifests::{Manifest, ManifestSet};
 use objects::{Front, Kind};
+use resources::rollout::traffic::kinds::NetworkKind;
 use serde_json::{Value, json};
 use view::kind;
 
@@ -83,7 +84,8 @@ impl Files {
         for manifest in all.manifests().filter(|it| ![rollout, workload].contains(&Some(it))) {
             let object = &manifest.object;
             let is_near = manifest.namespace() == subject.namespace;
-            let is_served = ROUTING.contains(&(text(&object["apiVersion"]), text(&object["kind"])));
+            let is_served = NetworkKind::all()
+                .any(|it| object["apiVersion"] == it.api_version && object["kind"] == it.kind);
             let is_route = is_served && routes.contains(&manifest);
             // A live budget may be changed so that it no longer selects the Pods.
             let is_budget = is_budget(object) && (live.is_some() || covers(manifest));

@@ -4,9 +4,10 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
-use manifests::object::{ROUTING, has_routing, selects, workload_kind};
+use manifests::object::{has_routing, selects, workload_kind};
 use objects::kind::RevisionSource;
 use objects::{Front, Kind};
+use resources::rollout::traffic::kinds::NetworkKind;
 use serde_json::Value;
 use verbs::commands::Commands;
 use verbs::session::escaped;
@@ -183,7 +184,7 @@ impl Copy<'_> {
     }
 
     async fn routing(&mut self) -> Result<(), Error> {
-        for (api_version, kind) in ROUTING {
+        for &NetworkKind { api_version, kind, .. } in NetworkKind::all() {
             match self.list(api_version, kind, None).await {
                 Err(VerbError::NotServed(_) | VerbError::NotFound(_)) => {}
                 // No Gateway is there to confirm a route, and nobody waits for one that never has.

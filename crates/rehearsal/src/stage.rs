@@ -7,9 +7,10 @@ use cluster::Leadership;
 use controller::ControllerSettings;
 use jiff::{SignedDuration, Timestamp};
 use kube::Client;
-use manifests::object::{ROUTING, has_routing, workload_kind};
+use manifests::object::{has_routing, workload_kind};
 use objects::Front;
 use resources::checks::CHECK_ANNOTATION;
+use resources::rollout::traffic::kinds::HTTP_ROUTE;
 use serde_json::{Value, json};
 use simcluster::behaviour::View;
 use simcluster::driver::Thrift;
@@ -300,8 +301,7 @@ async fn serve_routes(client: &Client, namespace: &str) -> Result<(), Error> {
     let created =
         send(client, "POST", definitions, &simcluster::gateway::http_route_definition()).await;
     created.map_err(|error| Error::Embedded(message(&error)))?;
-    let [.., (api_version, kind)] = ROUTING;
-    let routes = collection(api_version, kind, namespace);
+    let routes = collection(HTTP_ROUTE.api_version, HTTP_ROUTE.kind, namespace);
     let is_served = || async { send(client, "GET", &routes, &Value::Null).await.is_ok() };
     let served = wait_for(REST.unsigned_abs(), is_served).await;
     served.map_err(|_| Error::Embedded("HTTPRoutes are not served".to_owned()))

@@ -1,5 +1,6 @@
 //! What a request needs of a cluster's RBAC, and asking for that before the request is made.
 
+use resources::rollout::traffic::kinds::NetworkKind;
 use serde_json::json;
 
 use crate::{Session, VerbError};
@@ -36,7 +37,7 @@ impl Permission {
 
     /// Whether it is for a Service or a route.
     pub fn is_for_routing(&self) -> bool {
-        matches!(self.resource.as_str(), "services" | "ingresses" | "httproutes")
+        NetworkKind::all().any(|it| it.plural == self.resource)
     }
 
     /// Whether the cluster says that it would refuse. An authorizer that has failed says nothing.

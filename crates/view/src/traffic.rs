@@ -37,5 +37,12 @@ pub(crate) fn awaited(
 pub fn objects(targets: &Targets) -> Vec<String> {
     let route = targets.http_route.iter().map(|name| format!("httproute/{name}"));
     let ingress = targets.ingress.iter().map(|it| format!("ingress/{}", it.name));
-    [format!("service/{}", targets.service)].into_iter().chain(route).chain(ingress).collect()
+    let others =
+        targets.references.iter().map(|it| format!("{}/{}", it.kind.to_lowercase(), it.name));
+    [format!("service/{}", targets.service)]
+        .into_iter()
+        .chain(route)
+        .chain(ingress)
+        .chain(others)
+        .collect()
 }

@@ -1,7 +1,7 @@
 //! `docs/reference/permissions.md`: the operator's RBAC rules.
 
 use operator::permissions::{
-    AUTHORITY, ELECTION, NODES, OWNERSHIP, REGISTRATION, Rule, SERVED, TRAFFIC, TRAFFIC_LOOKUPS,
+    AUTHORITY, ELECTION, NODES, OWNERSHIP, REGISTRATION, Rule, SERVED, traffic, traffic_lookups,
 };
 
 const INTRODUCTION: &str = "\
@@ -11,38 +11,40 @@ Everything that the operator's ServiceAccount `sluice` may do, and why. A test r
 exactly these roles, and fails on a forbidden request or an unused permission.";
 
 /// Heading, role and rules.
-const SECTIONS: [(&str, &str, &[Rule]); 8] = [
-    ("Served namespaces", "ClusterRole `sluice`; with `--namespace-only`, a Role.", SERVED),
-    (
-        "Nodes",
-        "ClusterRole `sluice`. With `--namespace-only` it is left out: the operator [goes by the \
+fn sections() -> [(&'static str, &'static str, &'static [Rule]); 8] {
+    [
+        ("Served namespaces", "ClusterRole `sluice`; with `--namespace-only`, a Role.", SERVED),
+        (
+            "Nodes",
+            "ClusterRole `sluice`. With `--namespace-only` it is left out: the operator [goes by the \
          Pods](../guides/nodes.md#without-permission-to-read-nodes), and a rollout that needs a Node's label \
          waits until an administrator grants it.",
-        NODES,
-    ),
-    (
-        "Traffic routing",
-        "Only with the chart value `trafficRouting.enabled` or `sluice install --traffic-routing`, in the \
+            NODES,
+        ),
+        (
+            "Traffic routing",
+            "Only with the chart value `trafficRouting.enabled` or `sluice install --traffic-routing`, in the \
          same role as the served namespaces. Each kind is watched only while a Rollout needs it.",
-        TRAFFIC,
-    ),
-    (
-        "Look-ups for traffic routing",
-        "With traffic routing, in the ClusterRole `sluice`. With `--namespace-only` they are left out: a \
+            traffic(),
+        ),
+        (
+            "Look-ups for traffic routing",
+            "With traffic routing, in the ClusterRole `sluice`. With `--namespace-only` they are left out: a \
          Rollout with an Ingress goes on unchecked, and warns with `LookupForbidden` until an administrator \
          grants the first two.",
-        TRAFFIC_LOOKUPS,
-    ),
-    ("Leader election", "Role `sluice-own`, in the operator's namespace.", ELECTION),
-    ("Webhook certificates", "Role `sluice-own`, if the webhook is on.", AUTHORITY),
-    ("Webhook registration", "ClusterRole `sluice`, if the webhook is on.", REGISTRATION),
-    ("Added by the chart", "ClusterRole `sluice`.", OWNERSHIP),
-];
+            traffic_lookups(),
+        ),
+        ("Leader election", "Role `sluice-own`, in the operator's namespace.", ELECTION),
+        ("Webhook certificates", "Role `sluice-own`, if the webhook is on.", AUTHORITY),
+        ("Webhook registration", "ClusterRole `sluice`, if the webhook is on.", REGISTRATION),
+        ("Added by the chart", "ClusterRole `sluice`.", OWNERSHIP),
+    ]
+}
 
 /// The page's paragraphs.
 pub(super) fn page() -> Vec<String> {
     let mut page = vec![INTRODUCTION.to_owned()];
-    for (heading, role, rules) in SECTIONS {
+    for (heading, role, rules) in sections() {
         let items: Vec<String> = rules.iter().map(item).collect();
         page.extend([format!("## {heading}"), role.to_owned(), items.join("\n")]);
     }

@@ -55,6 +55,19 @@ pub struct Targets {
     pub ingress: Option<IngressTarget>,
     /// The HTTPRoute that leads to it.
     pub http_route: Option<String>,
+    /// The objects of other providers.
+    pub references: Vec<NetworkRef>,
+}
+
+/// An entry of `customNetworkRefs`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct NetworkRef {
+    /// Its apiVersion.
+    pub api_version: String,
+    /// Its kind.
+    pub kind: String,
+    /// Its name.
+    pub name: String,
 }
 
 /// An Ingress, and which annotations its controller reads.

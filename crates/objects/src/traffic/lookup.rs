@@ -4,8 +4,8 @@
 
 use engine::reason::Reason;
 use engine::traffic::{Targets, TrafficProblem};
+use resources::rollout::traffic::kinds::NetworkKind;
 
-use super::objects::SOURCES;
 use super::review::{SCRIPTS, SCRIPTS_NAMESPACE};
 use crate::source::Source;
 
@@ -36,7 +36,7 @@ impl Lookup {
 
     /// Its place among the watched kinds, after those that carry traffic.
     pub fn kind_index(self) -> usize {
-        SOURCES.len() + self as usize
+        NetworkKind::COUNT + self as usize
     }
 
     pub fn at(kind_index: usize) -> Option<Self> {

@@ -1,6 +1,7 @@
 //! The Services and routes of a Rollout.
 //!
-//! `service`, `gateway` and `ingress` are functions from JSON to JSON. [`Router`] joins them: it says which
+//! `service`, `gateway` and `ingress` are functions from JSON to JSON. Each way to route is one of the
+//! `providers`, and [`Router`] joins them: it says which
 //! writes make the objects say a `Routing`, what they say now, and what is in the way. The operator observes
 //! and acts through it, and so does `sluice abort`.
 
@@ -10,6 +11,7 @@ mod ingress;
 mod lookup;
 mod objects;
 mod problems;
+mod providers;
 pub mod review;
 mod router;
 mod service;
@@ -20,7 +22,7 @@ use resources::rollout::traffic::{CANARY_SUFFIX, StepRules};
 use serde_json::Value;
 
 pub use self::lookup::Lookup;
-pub use self::objects::{Objects, Part, SOURCES};
+pub use self::objects::{Objects, Part};
 pub use self::router::{Change, Router, Write};
 pub use self::service::{PINNED, is_revision_label, with_pin_kept};
 

@@ -3,18 +3,12 @@
 use std::collections::BTreeMap;
 
 use engine::traffic::Targets;
+use resources::rollout::traffic::kinds::{self, NetworkKind};
 use serde_json::Value;
 
 use super::canary_name;
+use super::providers::PROVIDERS;
 use crate::source::Source;
-
-/// The kinds, in the order of [`Part::kind_index`].
-pub const SOURCES: [Source; 3] = [
-    Source::of("services", &["/api/v1"]),
-    Source::of("ingresses", &["/apis/networking.k8s.io/v1"]),
-    Source::of("httproutes", &["/apis/gateway.networking.k8s.io/v1"])
-        .optional("httproutes.gateway.networking.k8s.io"),
-];
 
 /// The longest name of an Ingress.
 const MAX_NAME: usize = 253;
@@ -34,6 +28,8 @@ pub enum Part {
     SecondCanaryIngress,
     /// The user's HTTPRoute.
     HttpRoute,
+    /// The user's object at this index of `customNetworkRefs`.
+    Custom(&'static NetworkKind, usize),
 }
 
 /// The objects that exist.
@@ -45,18 +41,14 @@ impl Part {
 
     /// The objects that belong to these targets, with their names.
     pub fn all(targets: &Targets) -> impl Iterator<Item = (Self, String)> + use<'_> {
-        [
-            Self::Service,
-            Self::CanaryService,
-            Self::Ingress,
-            Self::CanaryIngress,
-            Self::SecondCanaryIngress,
-            Self::HttpRoute,
-        ]
-        .into_iter()
-        .filter_map(|part| Some((part, part.name(targets)?)))
+        let routes = PROVIDERS.iter().flat_map(|it| it.objects(targets));
+        [Self::Service, Self::CanaryService]
+            .into_iter()
+            .chain(routes)
+            .filter_map(|part| Some((part, part.name(targets)?)))
     }
 
+    /// Its name, if the targets have it.
     pub fn name(self, targets: &Targets) -> Option<String> {
         let ingress = targets.ingress.as_ref().map(|it| &it.name);
         match self {
@@ -66,24 +58,32 @@ impl Part {
             Self::CanaryIngress => ingress.map(|name| canary_name(name)),
             Self::SecondCanaryIngress => ingress.map(|name| second_name(name, &targets.service)),
             Self::HttpRoute => targets.http_route.clone(),
+            Self::Custom(_, index) => targets.references.get(index).map(|it| it.name.clone()),
         }
     }
 
-    pub fn kind_index(self) -> usize {
+    fn network_kind(self) -> &'static NetworkKind {
         match self {
-            Self::Service | Self::CanaryService => 0,
-            Self::Ingress | Self::CanaryIngress | Self::SecondCanaryIngress => 1,
-            Self::HttpRoute => 2,
+            Self::Service | Self::CanaryService => &kinds::SERVICE,
+            Self::Ingress | Self::CanaryIngress | Self::SecondCanaryIngress => &kinds::INGRESS,
+            Self::HttpRoute => &kinds::HTTP_ROUTE,
+            Self::Custom(kind, _) => kind,
         }
+    }
+
+    /// The place of its kind in [`NetworkKind::all`].
+    pub fn kind_index(self) -> usize {
+        NetworkKind::all().take_while(|it| *it != self.network_kind()).count()
     }
 
     /// The name of its kind.
     pub fn kind(self) -> &'static str {
-        ["Service", "Ingress", "HTTPRoute"][self.kind_index()]
+        self.network_kind().kind
     }
 
+    /// Where its kind is watched.
     pub fn source(self) -> Source {
-        SOURCES[self.kind_index()]
+        self.network_kind().into()
     }
 
     /// The API path of its kind in a namespace.
@@ -99,7 +99,7 @@ impl Part {
 
     /// Whether Sluice changes fields of a user's manifest in it.
     pub fn is_borrowed(self) -> bool {
-        matches!(self, Self::Service | Self::HttpRoute)
+        matches!(self, Self::Service | Self::HttpRoute | Self::Custom(..))
     }
 }
 
@@ -108,4 +108,10 @@ fn second_name(ingress: &str, service: &str) -> String {
     let join = |ingress: &str| canary_name(&format!("{ingress}.{service}"));
     let name = join(ingress);
     if name.len() <= MAX_NAME { name } else { join(&engine::label::hash(ingress)) }
+}
+
+impl From<&NetworkKind> for Source {
+    fn from(kind: &NetworkKind) -> Self {
+        Self { definition: kind.definition, ..Self::of(kind.plural, kind.served) }
+    }
 }

@@ -5,8 +5,9 @@ use resources::rollout::Rollout;
 use resources::rollout::traffic::{canary_labels, read, rules};
 use serde_json::Value;
 
+use super::providers::{PROVIDERS, Provider};
 use super::service::Selector;
-use super::{Objects, Part, Share, gateway, generated, ingress, service};
+use super::{Objects, Part, Share, generated, service};
 use crate::kind::Kind;
 use crate::workload::difference;
 
@@ -53,9 +54,10 @@ impl Router<'_> {
         let pinned = stable.map(|it| service::pinned(it, self.label(), routing.pin.as_deref()));
         let canary_first = canary.is_some();
         let mut wanted = vec![(Part::CanaryService, canary), (Part::Service, pinned)];
-        wanted
-            .extend(Part::CANARY_INGRESSES.map(|it| (it, self.canary_ingress(it, share.as_ref()))));
-        wanted.push((Part::HttpRoute, self.http_route(share.as_ref())));
+        for (provider, part) in self.routes() {
+            let with_share = share.as_ref().and_then(|it| provider.routed(self, part, it));
+            wanted.push((part, with_share.or_else(|| provider.restored(self, part))));
+        }
         if !canary_first {
             wanted.rotate_left(1);
         }
@@ -64,16 +66,33 @@ impl Router<'_> {
 
     /// What the objects say. Of routes that disagree, the one with the larger share counts.
     pub fn found(&self) -> Routing {
-        let by_route = self.get(Part::HttpRoute).filter(|route| self.has_routed(route));
-        let by_route = by_route.and_then(|route| gateway::split(route, &self.targets.service));
-        let by_ingress = Part::CANARY_INGRESSES.into_iter().filter_map(|part| {
-            Some(ingress::split(self.live(part)?, self.targets.ingress.as_ref()?.class))
-        });
+        let splits = self.routes().filter_map(|(provider, part)| provider.found(self, part));
         Routing {
             pin: self.get(Part::Service).and_then(service::pin),
             canary: self.live(Part::CanaryService).map(service::canary_pods),
-            split: by_ingress.chain(by_route).max_by_key(|it| (it.percent(), it.rules_of)),
+            split: splits.max_by_key(|it| (it.percent(), it.rules_of)),
         }
+    }
+
+    /// What a proxy has yet to confirm.
+    pub fn unconfirmed(&self) -> Option<String> {
+        self.providers().find_map(|it| it.unconfirmed(self))
+    }
+
+    /// False if a route is missing, or no proxy has accepted it.
+    pub fn is_served(&self) -> bool {
+        self.routes().all(|(_, part)| part.is_generated() || self.get(part).is_some())
+            && self.providers().all(|it| it.is_accepted(self))
+    }
+
+    pub(super) fn providers(&self) -> impl Iterator<Item = &'static dyn Provider> {
+        PROVIDERS.iter().copied().filter(|it| !it.objects(self.targets).is_empty())
+    }
+
+    fn routes(&self) -> impl Iterator<Item = (&'static dyn Provider, Part)> {
+        PROVIDERS
+            .iter()
+            .flat_map(|&it| it.objects(self.targets).into_iter().map(move |part| (it, part)))
     }
 
     /// The label that tells the revisions of the workload's Pods apart.
@@ -99,40 +118,18 @@ impl Router<'_> {
         self.objects.get(&part)
     }
 
-    fn ours(&self, part: Part) -> Option<&Value> {
+    pub(super) fn ours(&self, part: Part) -> Option<&Value> {
         self.get(part).filter(|it| generated::is_ours(it, self.rollout))
     }
 
     /// Another controller's finalizer may keep what has been deleted.
-    fn live(&self, part: Part) -> Option<&Value> {
+    pub(super) fn live(&self, part: Part) -> Option<&Value> {
         self.ours(part).filter(|it| it["metadata"]["deletionTimestamp"].is_null())
-    }
-
-    /// Where the canary Ingress is, or else the first free place. Of two Rollouts that go for one name, the API
-    /// server refuses one, which then finds it taken.
-    pub(super) fn ingress_place(&self) -> Option<Part> {
-        let places = || Part::CANARY_INGRESSES.into_iter();
-        let present = places().find(|it| self.live(*it).is_some());
-        present.or_else(|| places().find(|it| !self.is_taken(*it)))
-    }
-
-    /// Somebody else's canary Ingress for a path of the Service. A path has only one canary.
-    pub(super) fn rival_ingress(&self) -> Option<Part> {
-        let stable = self.get(Part::Ingress)?;
-        let competes = |other| ingress::competes(other, stable, &self.targets.service);
-        let mut taken = Part::CANARY_INGRESSES.into_iter().filter(|it| self.is_taken(*it));
-        taken.find(|it| self.get(*it).is_some_and(competes))
     }
 
     /// Whether somebody else's object has the name of one that Sluice creates.
     pub(super) fn is_taken(&self, part: Part) -> bool {
         self.get(part).is_some() && self.ours(part).is_none()
-    }
-
-    /// Whether the route's canary backends, if any, come from a release and not from the user.
-    pub(super) fn has_routed(&self, route: &Value) -> bool {
-        gateway::is_recorded(route, &self.targets.service)
-            || self.ours(Part::CanaryService).is_some()
     }
 
     /// A spec that is refused has no rules, so providers see only those that they can express.
@@ -144,8 +141,7 @@ impl Router<'_> {
 
     fn canary_service(&self, routing: &Routing) -> Option<Value> {
         let pods = routing.canary.as_ref().filter(|_| !self.is_taken(Part::CanaryService))?;
-        let route = self.get(Part::HttpRoute).filter(|route| !self.has_routed(route));
-        if route.is_some_and(|route| gateway::names_canary(route, &self.targets.service)) {
+        if self.providers().any(|it| it.names_canary(self)) {
             return None;
         }
         let existing = self.ours(Part::CanaryService);
@@ -159,31 +155,6 @@ impl Router<'_> {
         generated::copy_metadata(&mut canary, stable, Part::Service);
         generated::own(&mut canary, self.rollout, stable, "v1", "Service");
         Some(canary)
-    }
-
-    fn canary_ingress(&self, part: Part, share: Option<&Share>) -> Option<Value> {
-        let (stable, target) = (self.get(Part::Ingress)?, self.targets.ingress.as_ref()?);
-        let (existing, service) = (self.ours(part), &self.targets.service);
-        if self.ingress_place() != Some(part)
-            || (existing.is_none() && self.rival_ingress().is_some())
-        {
-            return None;
-        }
-        let mut canary = ingress::canary(stable, existing, service, target.class, share?)?;
-        canary["metadata"]["name"] = part.name(self.targets)?.into();
-        generated::own(&mut canary, self.rollout, stable, ingress::API_VERSION, "Ingress");
-        Some(canary)
-    }
-
-    fn http_route(&self, share: Option<&Share>) -> Option<Value> {
-        let (route, service) = (self.get(Part::HttpRoute)?, &self.targets.service);
-        let own =
-            if self.has_routed(route) { gateway::restored(route, service) } else { route.clone() };
-        // If an edit has left no room for the header changes, the weight stays: the stable Pods may be too few for all.
-        let plain = share.and_then(|it| it.weight).map(|it| self.share(Split::share(it)));
-        let routed =
-            share.into_iter().chain(&plain).find_map(|it| gateway::routed(&own, service, it).ok());
-        Some(routed.unwrap_or(own))
     }
 
     fn write(&self, part: Part, wanted: Option<Value>) -> Option<Write> {

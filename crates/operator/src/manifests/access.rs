@@ -3,7 +3,7 @@
 use super::{Install, labels};
 use crate::NAME;
 use crate::permissions::{
-    AUTHORITY, ELECTION, NODES, REGISTRATION, Rule, SERVED, TRAFFIC, TRAFFIC_LOOKUPS,
+    AUTHORITY, ELECTION, NODES, REGISTRATION, Rule, SERVED, traffic, traffic_lookups,
 };
 use serde_json::{Value, json};
 
@@ -17,12 +17,13 @@ pub(super) fn manifests(install: &Install) -> Vec<Value> {
     let optional = |rules| if install.traffic_routing { rules } else { [].as_slice() };
     match &install.only {
         None => {
-            let rules = [SERVED, NODES, REGISTRATION, optional(TRAFFIC), optional(TRAFFIC_LOOKUPS)];
+            let rules =
+                [SERVED, NODES, REGISTRATION, optional(traffic()), optional(traffic_lookups())];
             all.extend(role(install, NAME, None, &rules.concat()));
             all.extend(role(install, OWN, home, &[ELECTION, AUTHORITY].concat()));
         }
         Some(only) => {
-            all.extend(role(install, NAME, Some(only), &[SERVED, optional(TRAFFIC)].concat()));
+            all.extend(role(install, NAME, Some(only), &[SERVED, optional(traffic())].concat()));
             all.extend(role(install, OWN, home, ELECTION));
         }
     }

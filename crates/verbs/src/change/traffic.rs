@@ -20,7 +20,7 @@ pub(super) fn needs(found: &FoundRollout, rollout: &Rollout) -> Vec<Permission> 
     let Some(TrafficStatus { targets, .. }) = recorded(rollout) else { return Vec::new() };
     let of_part = |(part, name): (Part, String)| {
         let verbs: &'static [&'static str] = match part {
-            Part::Service | Part::HttpRoute => &["get", "patch"],
+            Part::Service | Part::HttpRoute | Part::Custom(..) => &["get", "patch"],
             Part::CanaryIngress | Part::SecondCanaryIngress => &["get", "delete"],
             Part::CanaryService | Part::Ingress => &["get"],
         };

@@ -6,9 +6,9 @@ use futures::FutureExt;
 use futures::future::{BoxFuture, join_all};
 use kube::Client;
 use objects::cached::network::CachedNetworkObject;
-use objects::traffic::{Lookup, SOURCES};
+use objects::traffic::Lookup;
+use resources::rollout::traffic::kinds::NetworkKind;
 
-use super::KINDS;
 use crate::cache::Caches;
 use crate::watch::on_demand::{WatchReport, WatchRequest};
 
@@ -20,13 +20,12 @@ impl Caches {
         namespace: Option<&str>,
         seed: u64,
     ) -> BoxFuture<'static, ()> {
-        let watches = (0..KINDS).map(|index| {
-            let request = match Lookup::at(index) {
-                Some(it) => {
-                    WatchRequest::new(client, it.source(), it.namespace(namespace), seed).advisory()
-                }
-                None => WatchRequest::new(client, SOURCES[index], namespace, seed),
-            };
+        let carriers =
+            NetworkKind::all().map(|it| WatchRequest::new(client, it.into(), namespace, seed));
+        let lookups = Lookup::ALL.map(|it| {
+            WatchRequest::new(client, it.source(), it.namespace(namespace), seed).advisory()
+        });
+        let watches = carriers.chain(lookups).enumerate().map(|(index, request)| {
             let caches = Arc::clone(self);
             let store = move |report| caches.store_network(index, report);
             self.lock().networks.kinds[index].watch.run(request, Box::new(store))

@@ -12,9 +12,11 @@ use engine::traffic::{Targets, TrafficStatus};
 use objects::cached::network::CachedNetworkObject;
 use objects::cached::{CachedBudget, CachedPod};
 use objects::key::Key;
+use objects::source::Source;
 use objects::subject::{Front, Subject};
-use objects::traffic::{Lookup, Part, SOURCES, is_revision_label};
+use objects::traffic::{Lookup, Part, is_revision_label};
 use resources::rollout::Rollout;
+use resources::rollout::traffic::kinds::NetworkKind;
 use serde_json::Value;
 
 use crate::cache::Trigger;
@@ -24,7 +26,7 @@ use crate::cache::triggers::Woken;
 use crate::watch::WatchUpdate;
 use crate::watch::on_demand::OnDemand;
 
-const KINDS: usize = SOURCES.len() + Lookup::ALL.len();
+const KINDS: usize = NetworkKind::COUNT + Lookup::ALL.len();
 
 /// The objects, and the Rollouts that need them.
 #[derive(Default)]
@@ -161,7 +163,7 @@ impl Networks {
 
     /// Whether a write to the kind with this title needs no more waiting: it is shown, or never will be.
     pub(crate) fn shows(&self, title: &str, version: &str) -> bool {
-        self.kinds.iter().zip(SOURCES).any(|(kind, source)| {
+        self.kinds.iter().zip(NetworkKind::all().map(Source::from)).any(|(kind, source)| {
             source.title == title && (kind.access() != Access::Listed || kind.table.shows(version))
         })
     }

@@ -13,7 +13,7 @@ use jiff::SignedDuration;
 use super::fixture::*;
 
 fn targets() -> Targets {
-    Targets { service: "web".to_owned(), ingress: None, http_route: Some("web".to_owned()) }
+    Targets { service: "web".to_owned(), http_route: Some("web".to_owned()), ..Targets::default() }
 }
 
 /// The steps of 20 % and 60 % get 5 % and 50 % of the requests. All Pods are ready.

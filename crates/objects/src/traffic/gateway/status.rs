@@ -18,7 +18,7 @@ impl Router<'_> {
 
     /// What a Gateway has yet to confirm. Faults that the route has without the canary Service hold nothing up,
     /// and neither does a Gateway whose status is missing or stale.
-    pub fn unconfirmed(&self) -> Option<String> {
+    pub(crate) fn unconfirmed_by_gateway(&self) -> Option<String> {
         let route = self.get(Part::HttpRoute)?;
         let (sides, name) =
             (Sides::of(route, &self.targets.service), text(&route["metadata"]["name"]));
@@ -36,19 +36,14 @@ impl Router<'_> {
         })
     }
 
-    /// False if a route is missing, or no Gateway has accepted the HTTPRoute.
-    pub fn is_served(&self) -> bool {
+    /// Whether a Gateway has accepted the HTTPRoute.
+    pub(crate) fn is_accepted_by_gateway(&self) -> bool {
         let accepts = |entry: &Value| {
             items(&entry["conditions"])
                 .iter()
                 .any(|it| it["type"] == "Accepted" && it["status"] == "True")
         };
-        Part::all(self.targets).all(|(part, _)| match part {
-            Part::HttpRoute => {
-                self.get(part).is_some_and(|route| newest_entries(route).any(accepts))
-            }
-            _ => part != Part::Ingress || self.get(part).is_some(),
-        })
+        self.get(Part::HttpRoute).is_some_and(|route| newest_entries(route).any(accepts))
     }
 
     /// The warning for a parent that has only stale entries.

@@ -6,6 +6,7 @@ mod gateway;
 mod generated;
 mod ingress;
 mod properties;
+pub(super) mod provider;
 mod review;
 mod route_status;
 mod service;

@@ -8,7 +8,7 @@ mod values;
 use super::{Install, OLDEST_KUBERNETES};
 use crate::flags::gates;
 use crate::permissions::{
-    AUTHORITY, ELECTION, NODES, OWNERSHIP, REGISTRATION, Rule, SERVED, TRAFFIC, TRAFFIC_LOOKUPS,
+    AUTHORITY, ELECTION, NODES, OWNERSHIP, REGISTRATION, Rule, SERVED, traffic, traffic_lookups,
 };
 use serde_json::{Value, json};
 use values::Setting;
@@ -20,7 +20,7 @@ pub(super) fn files(install: &Install) -> Vec<(String, String)> {
     let operator = json!({
         "gates": gates::accepted().collect::<Vec<_>>(),
         "clusterRules": rules(&[SERVED, NODES, REGISTRATION, OWNERSHIP]),
-        "trafficRules": rules(&[TRAFFIC, TRAFFIC_LOOKUPS]),
+        "trafficRules": rules(&[traffic(), traffic_lookups()]),
         "ownRules": rules(&[ELECTION, AUTHORITY]),
     });
     let crds = resources::crd_manifests(resources::crds::WEBHOOK);

@@ -5,6 +5,7 @@
 
 mod dropped;
 mod ingress;
+pub mod kinds;
 mod rules;
 mod shape;
 mod status;
@@ -24,7 +25,7 @@ pub use self::rules::{
     COOKIE_HEADER, Header, HeaderChanges, PathMatch, PathMatchType, RequestMatch, StepRules,
     ValueMatch, ValueMatchType,
 };
-pub use self::status::{TrafficShare, TrafficStatus, TrafficWarning};
+pub use self::status::{NetworkRef, TrafficShare, TrafficStatus, TrafficWarning};
 use super::names::TRAFFIC_ROUTING;
 use super::spec::{CanaryStep, CanaryStrategy, Rollout};
 use crate::finding::{Finding, FindingKind, Severity};

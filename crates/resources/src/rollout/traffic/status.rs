@@ -26,6 +26,9 @@ pub struct TrafficStatus {
     /// The HTTPRoute that leads to it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub http_route: Option<String>,
+    /// The objects of customNetworkRefs.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub references: Vec<NetworkRef>,
     /// The only revision that the stable Service selects.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pinned_revision: Option<String>,
@@ -57,6 +60,19 @@ pub struct TrafficStatus {
     /// The HTTPRoute's generation before the release changed it. A status of an older one is ignored.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub route_generation: Option<i64>,
+}
+
+/// An object that routes requests.
+#[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq, JsonSchema)]
+#[serde(rename_all = "camelCase", default)]
+#[schemars(transform = crate::schema::status)]
+pub struct NetworkRef {
+    /// Its apiVersion.
+    pub api_version: String,
+    /// Its kind.
+    pub kind: String,
+    /// Its name.
+    pub name: String,
 }
 
 /// Where the requests for the Service go that fit no match, by the observed routes, selectors and ready Pods.
@@ -110,6 +126,9 @@ impl From<&TrafficStatus> for inner::TrafficStatus {
                 service: status.service.clone(),
                 ingress: status.ingress.clone().map(|name| IngressTarget { name, class }),
                 http_route: status.http_route.clone(),
+                references: Vec::from_iter(status.references.iter().cloned().map(|it| {
+                    inner::NetworkRef { api_version: it.api_version, kind: it.kind, name: it.name }
+                })),
             },
             routing: inner::Routing {
                 pin: status.pinned_revision.clone(),
@@ -132,6 +151,11 @@ impl From<&inner::TrafficStatus> for TrafficStatus {
             ingress: targets.ingress.as_ref().map(|it| it.name.clone()),
             ingress_class: targets.ingress.as_ref().map(|it| it.class.name().to_owned()),
             http_route: targets.http_route.clone(),
+            references: Vec::from_iter(targets.references.iter().cloned().map(|it| NetworkRef {
+                api_version: it.api_version,
+                kind: it.kind,
+                name: it.name,
+            })),
             pinned_revision: routing.pin.clone(),
             canary_revision: match &routing.canary {
                 Some(CanaryPods::Revision(revision)) => Some(revision.clone()),

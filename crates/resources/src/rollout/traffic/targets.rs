@@ -1,11 +1,12 @@
 //! Reads the entry of `trafficRoutings`.
 
-use engine::traffic::{DEFAULT_GRACE, IngressClass, IngressTarget, Targets};
+use engine::traffic::{DEFAULT_GRACE, IngressClass, IngressTarget, NetworkRef, Targets};
 use jiff::SignedDuration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value;
 
+use super::kinds::CUSTOM;
 use super::shape::Shape;
 use super::{CANARY_SUFFIX, not_served};
 use crate::finding::Finding;
@@ -56,20 +57,16 @@ pub(super) fn read(
         let words = "TrafficRouting.GracePeriodSeconds cannot be negative";
         out.push(Finding::error(format!("{path}.gracePeriodSeconds"), words));
     }
-    match entry.custom_network_refs.as_deref().unwrap_or_default() {
-        [CustomRef { api_version, kind, name }, ..] => out.push(not_served(
-            format!("{path}.customNetworkRefs"),
-            &format!("routing through {kind} {name} of {api_version}"),
-        )),
-        [] if entry.ingress.is_none() && entry.gateway.is_none() => {
-            out.push(Finding::error(path, "TrafficRoutings are not set; add gateway or ingress"));
-        }
-        [] => {}
+    let custom = entry.custom_network_refs.unwrap_or_default();
+    if custom.is_empty() && entry.ingress.is_none() && entry.gateway.is_none() {
+        out.push(Finding::error(path, "TrafficRoutings are not set; add gateway or ingress"));
     }
+    let references = references(custom, &format!("{path}.customNetworkRefs"), out);
     let targets = Targets {
         service: entry.service,
         ingress: entry.ingress.and_then(|it| ingress(it, &format!("{path}.ingress"), out)),
         http_route: entry.gateway.map(|it| route(it, &format!("{path}.gateway"), out)),
+        references,
     };
     Some((targets, grace))
 }
@@ -120,4 +117,20 @@ fn route(gateway: Gateway, path: &str, out: &mut Vec<Finding>) -> String {
         out.push(Finding::error(at, format!("{name:?} is not the name of an HTTPRoute")));
     }
     name
+}
+
+fn references(custom: Vec<CustomRef>, path: &str, out: &mut Vec<Finding>) -> Vec<NetworkRef> {
+    let mut served = Vec::new();
+    for CustomRef { api_version, kind, name } in custom {
+        if !CUSTOM.iter().any(|it| it.is(&api_version, &kind)) {
+            let what = format!("routing through {kind} {name} of {api_version}");
+            out.push(not_served(path.to_owned(), &what));
+            break;
+        }
+        if !is_dns_name(&name) {
+            out.push(Finding::error(path, format!("{name:?} is not the name of a {kind}")));
+        }
+        served.push(NetworkRef { api_version, kind, name });
+    }
+    served
 }

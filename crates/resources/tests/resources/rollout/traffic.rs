@@ -289,7 +289,12 @@ fn the_release_moves_to_the_status_field_of_the_style() {
 #[test]
 fn every_routing_comes_back_from_the_status() {
     let ingress = Some(IngressTarget { name: "shop".into(), class: IngressClass::AliyunAlb });
-    let targets = Targets { service: "web".into(), ingress, http_route: Some("route".into()) };
+    let targets = Targets {
+        service: "web".into(),
+        ingress,
+        http_route: Some("route".into()),
+        references: Vec::new(),
+    };
     let mut all = vec![TrafficStatus::default()];
     let splits = [(None, None), (Some(0), None), (None, Some(2)), (Some(100), Some(1))];
     for split in splits.map(|(weight, rules_of)| Some(Split { weight, rules_of })) {
