@@ -1,5 +1,5 @@
 # Made by `cargo xtask generate`; do not edit.
-# No image is published: build sluice:0.9.0 with `cargo xtask image`, or name yours with --image.
+# No image is published: build sluice:0.10.0 with `cargo xtask image`, or name yours with --image.
 # Needs Kubernetes 1.29 or later.
 # The CustomResourceDefinitions are not in here; an administrator installs them: sluice crds | kubectl apply -f -
 apiVersion: v1
@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
     pod-security.kubernetes.io/enforce: restricted
   name: sluice-system
 ---
@@ -19,7 +19,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
   name: sluice
   namespace: sluice-system
 ---
@@ -29,7 +29,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
   name: sluice
 rules:
 - apiGroups:
@@ -355,7 +355,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
   name: sluice
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -372,7 +372,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
   name: sluice-own
   namespace: sluice-system
 rules:
@@ -413,7 +413,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
   name: sluice-own
   namespace: sluice-system
 roleRef:
@@ -431,7 +431,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
   name: sluice-webhook
   namespace: sluice-system
 spec:
@@ -450,7 +450,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
   name: sluice-metrics
   namespace: sluice-system
 spec:
@@ -469,7 +469,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
   name: sluice
   namespace: sluice-system
 spec:
@@ -486,7 +486,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.9.0"
+    app.kubernetes.io/version: "0.10.0"
   name: sluice
   namespace: sluice-system
 spec:
@@ -505,7 +505,7 @@ spec:
       labels:
         app.kubernetes.io/component: operator
         app.kubernetes.io/name: sluice
-        app.kubernetes.io/version: "0.9.0"
+        app.kubernetes.io/version: "0.10.0"
     spec:
       automountServiceAccountToken: true
       containers:
@@ -514,7 +514,7 @@ spec:
         - --metrics-bind-address=:8080
         - --health-probe-bind-address=:8081
         - --webhook-bind-address=:9443
-        image: sluice:0.9.0
+        image: sluice:0.10.0
         livenessProbe:
           failureThreshold: 3
           httpGet:
