@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use bedrock::pod_security::Target;
 use bedrock::{Bedrock, Objects, RenderInput};
 use manifests::{ManifestFile, ManifestSet};
-use manifests::{ManifestFile, ManifestSet};
 use release::decide::version;
 use release::model::{GitSource, Moment, VersionRequest};
 

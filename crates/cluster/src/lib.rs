@@ -5,6 +5,17 @@
 //! - [`mod@observe`] builds the engine's `World` from the caches.
 //! - [`mod@act`] writes the decided status and Events, and carries out the decided action.
 //! - [`lease`] chooses the replica that may write.
+//!
+//! Nodes, RolloutChecks, Services and routes are watched only while a rollout needs them (`watch::on_demand`).
+//! If a kind is not installed, its CRD is watched for. Of `managedFields`, the caches keep only whether a repair
+//! is due, and whether Argo CD or Flux wrote the spec.
+//!
+//! Whether a Pod is down because of its Node is observed once, in `observe::pods`: from the Node, else from the
+//! Pod, and for an unschedulable Pod by comparing what the revisions ask of the scheduler.
+//!
+//! Evictions are sent overlapping, and stop when a Pod's domain or the leader changes (`cache::placement`). Two
+//! rollouts of a group may decide at once, so each announces its evictions, and looks at the others again
+//! before every request (`cache::group`).
 
 pub mod act;
 pub mod backoff;

@@ -269,7 +269,7 @@ fn listed(paint: Paint, heading: &[&str], rows: &[Vec<Cell>]) -> String {
 
 /// Whether a condition of any of the resources tells of a problem.
 fn reports_problem(kind: &str, status: &str) -> bool {
-    use statefulset_rollout::ConditionKind::*;
+    use engine::front::statefulset_rollout::ConditionKind::*;
     let good = [Progressing, Available].map(|it| it.name());
     let bad = [Blocked, Stalled, RolledBack, Leaked, NotGated].map(|it| it.name());
     let also_bad = [rollout::ConditionKind::Stuck.name(), NOT_CALLED_BACK, SLACK_FAILING];

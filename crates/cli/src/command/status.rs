@@ -264,7 +264,8 @@ impl<'a> Waiter<'a> {
         let verdict = seen.verdict.clone();
         self.forward |= seen.direction == Direction::Forward;
         if self.is_rolled_back(seen) {
-            let failed = seen.summary.check().filter(|it| it.status.verdict == Verdict::Failed);
+            let failed =
+                seen.summary.check.as_ref().filter(|it| it.status.verdict == Verdict::Failed);
             let why = failed.map(|it| format!(": {}", it.status.summary())).unwrap_or_default();
             return Some((Exit::Failed, format!("the release was rolled back{why}")));
         }

@@ -4,7 +4,7 @@
 use std::ffi::OsString;
 use std::time::Duration;
 
-use clap::{Arg, Command, ValueHint};
+use clap::{Arg, Command, CommandFactory, FromArgMatches, ValueHint};
 use verbs::Session;
 
 use super::words::{open_flag, positionals, subcommand, takes_rollout};

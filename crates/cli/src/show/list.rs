@@ -52,7 +52,7 @@ pub(crate) fn table(
         let reason = reason(rollout);
         let fits = reason.chars().count() <= left;
         // For these two, STATE says it all.
-        let routine = matches!(rollout.activity, RolloutActivity::Approval | RolloutActivity::Idle);
+        let routine = matches!(rollout.activity, Activity::Approval | Activity::Idle);
         below.push(if fits || routine {
             Vec::new()
         } else {
@@ -78,7 +78,7 @@ fn reason(rollout: &ListedRollout) -> String {
 fn cells(rollout: &ListedRollout, layout: ListLayout, mixed: bool, now: Timestamp) -> Vec<Cell> {
     let row = &rollout.summary;
     let (mark, tone) = match rollout.activity {
-        RolloutActivity::Stuck => ("✖", Tone::Bad),
+        Activity::Stuck => ("✖", Tone::Bad),
         _ => mark::of(row),
     };
     let since = rollout.since.map(|since| format!(" {}", age(since, now))).unwrap_or_default();
@@ -109,14 +109,14 @@ fn cells(rollout: &ListedRollout, layout: ListLayout, mixed: bool, now: Timestam
 
 /// `200 rollouts: 6 stuck, 54 waiting for approval, 140 idle`.
 pub(crate) fn summary(rollouts: &[ListedRollout], shown: usize) -> String {
-    let mut counts = BTreeMap::<RolloutActivity, usize>::new();
+    let mut counts = BTreeMap::<Activity, usize>::new();
     for rollout in rollouts {
         *counts.entry(rollout.activity).or_default() += 1;
     }
     let counts: Vec<String> = counts
         .into_iter()
         .map(|(activity, count)| match activity {
-            RolloutActivity::Approval => format!("{count} waiting for approval"),
+            Activity::Approval => format!("{count} waiting for approval"),
             other => format!("{count} {other}"),
         })
         .collect();

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use engine::front::statefulset_rollout::Phase;
 use jiff::Timestamp;
 use objects::Front;
 use verbs::detail::rules::RulesView;

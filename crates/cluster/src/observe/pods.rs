@@ -4,13 +4,11 @@ use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 use engine::history::ReleaseHistory;
-use engine::label::is_of_revision;
 use engine::world::{NodeState, Pod, PodPhase};
 use objects::cached::event::add_warnings;
 use objects::kind::Kind;
-use objects::scheduling::{Scheduling, stays_on};
+use objects::scheduling::stays_on;
 use objects::workload::Snapshot;
-use resources::rollout::names::POD_TEMPLATE_HASH;
 
 use crate::cache::Stores;
 
@@ -81,20 +79,6 @@ impl Stores {
             pod.unready_since = node.ready_since;
         }
         pod
-    }
-}
-
-impl Snapshot<'_> {
-    /// What a revision asks of the scheduler, if that revision still exists.
-    pub(crate) fn scheduling(&self, revision: &str) -> Option<&Scheduling> {
-        let named = self.revisions.iter().find(|it| is_of_revision(&it.meta.name, revision));
-        named.map(|it| &it.scheduling).or_else(|| {
-            let mut sets = self.sets.iter().copied().chain(self.canary_set());
-            let set = sets.find(|set| {
-                set.meta.labels.get(POD_TEMPLATE_HASH).is_some_and(|it| it == revision)
-            });
-            set.map(|set| &set.scheduling)
-        })
     }
 }
 

@@ -24,7 +24,6 @@ use tokio::time::Instant;
 use tracing::{debug, warn};
 
 use crate::backoff::Backoff;
-use crate::watch::definition;
 use crate::wire;
 
 /// The page size for lists.

@@ -69,7 +69,7 @@ fn borrows(manager: &str, operation: &str, subresource: &str) -> bool {
 }
 
 /// Reduces `managedFields` to the one bit that the caches keep: whether a part of the spec is to be given back.
-pub(crate) fn any_borrowed<'de, D: Deserializer<'de>>(deserializer: D) -> Result<bool, D::Error> {
+pub fn any_borrowed<'de, D: Deserializer<'de>>(deserializer: D) -> Result<bool, D::Error> {
     #[derive(Default, Deserialize)]
     #[serde(default)]
     struct Outline {

@@ -208,7 +208,7 @@ pub trait Reader: Sync {
 }
 
 /// The half of an adapter that writes. Patches are JSON merge patches.
-pub(crate) trait Patcher: Sync {
+pub trait Patcher: Sync {
     /// Holds a change: sets the mark and keeps every Pod where it is.
     fn hold(&self, object: &Value, hold: &HoldRequest<'_>) -> Value;
 
@@ -269,7 +269,7 @@ pub(crate) trait Patcher: Sync {
 
 /// One way to read and patch workloads of a kind.
 #[derive(Clone, Copy)]
-pub(crate) struct Adapter {
+pub struct Adapter {
     pub reader: &'static dyn Reader,
     pub patcher: &'static dyn Patcher,
 }

@@ -190,23 +190,23 @@ impl Patcher for ByPartition {
 
 impl ByPartition {
     /// The current strategy.
-    pub fn strategy(&self, live: &Value) -> Strategy {
+    pub(crate) fn strategy(&self, live: &Value) -> Strategy {
         self.read(&live["spec"]["updateStrategy"], (self.replicas)(live))
     }
 
     /// The saved strategy.
-    pub fn own(&self, live: &Value) -> Option<Strategy> {
+    pub(crate) fn own(&self, live: &Value) -> Option<Strategy> {
         let replicas = (self.replicas)(live);
         self.saved(live).map(|saved| self.read(&saved, replicas))
     }
 
     /// The user's own `maxUnavailable`.
-    pub fn max_unavailable(&self, live: &Value) -> Option<IntOrPercent> {
+    pub(crate) fn max_unavailable(&self, live: &Value) -> Option<IntOrPercent> {
         count(&self.bounds(&live["spec"]["updateStrategy"])["maxUnavailable"])
     }
 
     /// The current partition, in Pods.
-    pub fn partition(&self, object: &Value) -> u32 {
+    pub(crate) fn partition(&self, object: &Value) -> u32 {
         let partition = &self.bounds(&object["spec"]["updateStrategy"])["partition"];
         self.units.read(partition, (self.replicas)(object))
     }
@@ -351,7 +351,7 @@ impl ByPartition {
     }
 
     /// Whether the user has paused the workload itself in mid-release.
-    pub fn stopped(&self, object: &Value) -> bool {
+    pub(crate) fn stopped(&self, object: &Value) -> bool {
         let held = annotation(object, HELD_PARTITION).is_some();
         held && self.paused(object) && !self.is_put_aside(object)
     }

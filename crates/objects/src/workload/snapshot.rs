@@ -1,11 +1,14 @@
 //! One workload with all that is held of it: what its [`Reader`](super::Reader) looks at.
 
+use engine::label::is_of_revision;
 use engine::world::CreateFailure;
+use resources::rollout::names::POD_TEMPLATE_HASH;
 use serde_json::Value;
 
-use super::canary::{self, copy};
+use super::canary::copy;
 use crate::cached::{CachedPod, CachedReplicaSet, CachedRevision, CachedWorkload};
 use crate::kind::Kind;
+use crate::scheduling::Scheduling;
 
 /// A workload and what it owns.
 pub struct Snapshot<'a> {
@@ -40,5 +43,17 @@ impl<'a> Snapshot<'a> {
     /// The revisions of its Pods.
     pub fn ran(&self) -> impl Iterator<Item = &str> {
         self.pods.iter().map(|seen| seen.pod.revision.as_str())
+    }
+
+    /// What a revision asks of the scheduler, if that revision still exists.
+    pub fn scheduling(&self, revision: &str) -> Option<&Scheduling> {
+        let named = self.revisions.iter().find(|it| is_of_revision(&it.meta.name, revision));
+        named.map(|it| &it.scheduling).or_else(|| {
+            let mut sets = self.sets.iter().copied().chain(self.canary_set());
+            let set = sets.find(|set| {
+                set.meta.labels.get(POD_TEMPLATE_HASH).is_some_and(|it| it == revision)
+            });
+            set.map(|set| &set.scheduling)
+        })
     }
 }

@@ -368,7 +368,11 @@ fn a_replace_keeps_our_metadata() {
 fn the_label_of_a_replica_set_is_no_change_of_a_template() {
     fn check(old: Value, new: Value, expect: bool) {
         let of = |template: Value| object(json!({"template": template}));
-        assert_eq!(template_differs(&of(old.clone()), &of(new.clone())), expect, "{old} {new}");
+        assert_eq!(
+            crate::template::template_differs(&of(old.clone()), &of(new.clone())),
+            expect,
+            "{old} {new}"
+        );
     }
     let hash =
         |hash: &str| json!({"metadata": {"labels": {"app": "web", POD_TEMPLATE_HASH: hash}}});

@@ -5,7 +5,7 @@
 mod checks;
 mod daemonset;
 mod group;
-mod objects;
+mod launch;
 mod pace;
 mod statefulset_rollout;
 mod revision;
@@ -120,7 +120,7 @@ async fn of_files(flags: &PlanArgs, out: &mut Out) -> CommandResult {
     if (!has_rollout || flags.bedrock.is_given())
         && let Some(file) = flags.bedrock.file(&set)?
     {
-        return objects::run(flags, &file.name, &file.text, out);
+        return launch::run(flags, &file.name, &file.text, out);
     }
     require_valid(&set)?;
     if !has_rollout {

@@ -23,8 +23,8 @@ use objects::key::Key;
 use objects::kind::Kind;
 use objects::subject::WorkloadKey;
 use objects::workload::{
-    Snapshot, WorkloadCounts, hand_back, held as is_still_held, is_blue_green, marked,
-    min_ready_pace, own_availability, raised_sets,
+    Snapshot, WorkloadCounts, hand_back, held as is_still_held, is_blue_green, min_ready_pace,
+    own_availability, raised_sets,
 };
 use resources::rollout::engine::rollout as convert;
 use resources::rollout::names::{IN_PROGRESSING, ROLLOUT_ID, SKIP_STEPS, WORKLOAD_TYPE};

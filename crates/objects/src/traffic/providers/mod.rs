@@ -17,7 +17,7 @@ pub(super) const PROVIDERS: &[&dyn Provider] = &[
 ];
 
 /// Reads and rewrites one kind of route. It is asked only about Rollouts for which it has objects.
-pub(super) trait Provider {
+pub(super) trait Provider: Send + Sync {
     /// The objects that it reads or writes for these targets.
     fn objects(&self, targets: &Targets) -> Vec<Part>;
 

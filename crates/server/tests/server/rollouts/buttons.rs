@@ -21,7 +21,7 @@ async fn a_rollout_is_taken_through_its_steps_and_back() {
     let first = web.until(&rollouts, Approval, "v2").await;
     assert_eq!(actions(&first), ["approve", "pause", "rollback"]);
     assert_eq!((first.from.as_deref(), first.pods.counts.new), (Some("v1"), 1));
-    assert_eq!(first.steps[0].state, "waits for approval");
+    assert_eq!(json!(first.steps[0].state), "waits for approval");
     assert_eq!(Vec::from_iter(first.history.iter().map(|it| &it.image)), ["web:v2", "web:v1"]);
 
     web.press(&rollouts, &offer(&first, Approve)).await.unwrap();

@@ -43,14 +43,14 @@ async fn a_failed_step_is_retried_and_skipped_only_as_it_was_seen() {
         let (cluster, rollouts) = (rig.cluster("a"), rig.releases.rollouts().await.unwrap());
         let app = if is_statefulset_rollout { App::db(cluster) } else { App::web(cluster) };
         let since = |it: &RolloutDetail| it.check.as_ref().map(|it| it.since);
-        let has_failed = |it: &RolloutDetail| it.steps[0].state == "failed its checks";
+        let has_failed = |it: &RolloutDetail| json!(it.steps[0].state) == "failed its checks";
 
         cluster.services.prometheus.set("errors", |_| Some(1.0));
         app.install().await.add_check().await;
         app.deploy("v2").await;
         let watched = app
             .until_it(&rollouts, "the watch", |it| {
-                it.steps[0].state == "waits for checks"
+                json!(it.steps[0].state) == "waits for checks"
                     && it.check.as_ref().is_some_and(|it| it.verdict == CheckVerdict::Watching)
             })
             .await;
@@ -84,7 +84,7 @@ async fn a_failed_step_is_retried_and_skipped_only_as_it_was_seen() {
         assert_eq!(skip(&again, " ").await, Err(NoteRequired));
         assert_eq!(skip(&again, "known").await, Ok(()));
         let end = if is_statefulset_rollout { "waits for approval" } else { "done" };
-        app.until_it(&rollouts, "the end of the step", |it| it.steps[0].state == end).await;
+        app.until_it(&rollouts, "the end of the step", |it| json!(it.steps[0].state) == end).await;
         assert_eq!(
             app.rollout().await["metadata"]["annotations"][NOTE_ANNOTATION],
             "oncall: known"

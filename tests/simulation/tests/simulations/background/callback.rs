@@ -9,7 +9,7 @@ use tokio::time::{sleep, timeout};
 
 use super::consul::{operator, patch};
 use super::outside::{status, until_done};
-use super::{STATEFULSET_ROLLOUTS, by_percent, request, wait};
+use super::{STATEFULSET_ROLLOUTS, request, statefulset_rollout, wait};
 
 /// A rollout for stage `one` that has just finished.
 async fn finished(services: &Services, url: &str) -> (Harness, Operator) {
@@ -21,7 +21,7 @@ async fn finished(services: &Services, url: &str) -> (Harness, Operator) {
 async fn started(services: &Services, url: &str) -> (Harness, Operator) {
     let harness = Harness::start(1).await;
     let operator = operator(&harness, services);
-    let mut rollout = statefulset_rollout_start("app:v1");
+    let mut rollout = statefulset_rollout("app:v1");
     rollout["spec"]["bapi"] = json!({"bapiUrl": url, "stageId": "one"});
     request(&harness, "POST", STATEFULSET_ROLLOUTS, rollout).await;
     (harness, operator)

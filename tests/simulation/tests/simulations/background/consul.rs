@@ -8,7 +8,7 @@ use simulation::services::{integrations, spawn_registrar};
 use simulation::{Harness, Operator, in_virtual_time};
 
 use super::outside::{status, until_done};
-use super::{STATEFULSET_ROLLOUTS, by_percent, list, request, wait};
+use super::{STATEFULSET_ROLLOUTS, list, request, statefulset_rollout, wait};
 
 pub(crate) fn operator(harness: &Harness, services: &Services) -> Operator {
     let mut settings = ControllerSettings::default();
@@ -22,7 +22,7 @@ pub(crate) async fn patch(harness: &Harness, patch: Value) {
 }
 
 fn gated(image: &str) -> Value {
-    let mut rollout = statefulset_rollout_start(image);
+    let mut rollout = statefulset_rollout(image);
     rollout["spec"]["serviceDiscovery"] = json!({"serviceNames": ["web"]});
     rollout
 }

@@ -14,11 +14,11 @@ use simulation::{Harness, in_virtual_time, wait_for};
 
 use super::consul::{operator, patch};
 use super::outside::{status, until_done};
-use super::{STATEFULSET_ROLLOUTS, by_percent, list, request, wait};
+use super::{STATEFULSET_ROLLOUTS, list, request, statefulset_rollout, wait};
 
 /// There is no such RolloutCheck, so only an override lets a step end.
 fn checked(image: &str) -> Value {
-    let mut rollout = statefulset_rollout_start(image);
+    let mut rollout = statefulset_rollout(image);
     rollout["metadata"]["annotations"] = json!({"sluice.dev/check": "missing"});
     rollout
 }

@@ -18,7 +18,7 @@ use simulation::{Harness, in_virtual_time, wait_for};
 
 use super::consul::{operator, patch};
 use super::outside::{status, until_done};
-use super::{STATEFULSET_ROLLOUTS, by_percent, list, request, wait};
+use super::{STATEFULSET_ROLLOUTS, list, request, statefulset_rollout, wait};
 
 const CHECKS: &str = "/apis/sluice.dev/v1alpha1/namespaces/default/rolloutchecks";
 const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
@@ -34,7 +34,7 @@ async fn create_check(harness: &Harness, mut check: Value) {
 }
 
 fn checked(image: &str, replicas: u32, percent: u8) -> Value {
-    let mut rollout = statefulset_rollout_start(image);
+    let mut rollout = statefulset_rollout(image);
     rollout["metadata"]["annotations"] = json!({"sluice.dev/check": "web"});
     rollout["spec"]["statefulset"]["spec"]["replicas"] = json!(replicas);
     rollout["spec"]["percent"] = json!(percent);

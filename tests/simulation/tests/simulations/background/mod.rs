@@ -50,7 +50,7 @@ fn statefulset(image: &str) -> Value {
 }
 
 /// A StatefulsetRollout of that StatefulSet.
-fn statefulset_rollout_start(image: &str) -> Value {
+fn statefulset_rollout(image: &str) -> Value {
     json!({
         "apiVersion": "bedrock.operator.slack.com/v1", "kind": "StatefulsetRollout",
         "metadata": {"name": "web"},

@@ -11,7 +11,7 @@ use simcluster::fault::When;
 use simulation::testbed::Testbed;
 use simulation::{FaultMode, Harness, in_virtual_time};
 
-use super::{STATEFULSET_ROLLOUTS, by_percent, list, request, statefulset, wait};
+use super::{STATEFULSET_ROLLOUTS, list, request, statefulset, statefulset_rollout, wait};
 
 const EVENTS: &str = "/apis/events.k8s.io/v1/namespaces/default/events";
 const SETS: &str = "/apis/apps/v1/namespaces/default/statefulsets";
@@ -39,14 +39,13 @@ async fn testbed(fault_mode: &FaultMode) -> Testbed {
 }
 
 async fn roll_out_by_percent(testbed: &mut Testbed) {
-    request(&testbed.harness, "POST", STATEFULSET_ROLLOUTS, statefulset_rollout_start("app:v1"))
-        .await;
+    request(&testbed.harness, "POST", STATEFULSET_ROLLOUTS, statefulset_rollout("app:v1")).await;
     testbed.advance(A_WHILE).await;
     request(
         &testbed.harness,
         "PATCH",
         &format!("{STATEFULSET_ROLLOUTS}/web"),
-        statefulset_rollout_start("app:v2"),
+        statefulset_rollout("app:v2"),
     )
     .await;
     testbed.advance(A_WHILE).await;
@@ -162,7 +161,7 @@ fn a_graceful_stop_empties_the_outbox() {
             next.run(request).await
         }));
         let operator = harness.operator(slow_events, "one", ControllerSettings::default());
-        request(&harness, "POST", STATEFULSET_ROLLOUTS, statefulset_rollout_start("app:v1")).await;
+        request(&harness, "POST", STATEFULSET_ROLLOUTS, statefulset_rollout("app:v1")).await;
         let done = || async {
             list(&harness, STATEFULSET_ROLLOUTS).await[0]["status"]["phase"] == "RolloutDone"
         };

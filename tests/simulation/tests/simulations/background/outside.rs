@@ -10,7 +10,7 @@ use simulation::{Harness, in_virtual_time, wait_for};
 use tokio::sync::{oneshot, watch};
 use tokio::time::timeout;
 
-use super::{STATEFULSET_ROLLOUTS, by_percent, list, request, wait};
+use super::{STATEFULSET_ROLLOUTS, list, request, statefulset_rollout, wait};
 
 pub(crate) async fn status(harness: &Harness) -> Value {
     list(harness, STATEFULSET_ROLLOUTS).await[0]["status"].clone()
@@ -36,7 +36,7 @@ fn a_stop_waits_for_a_task_to_finish_its_queue() {
                     finish.send(()).unwrap();
                 });
             });
-        request(&harness, "POST", STATEFULSET_ROLLOUTS, statefulset_rollout_start("app:v1")).await;
+        request(&harness, "POST", STATEFULSET_ROLLOUTS, statefulset_rollout("app:v1")).await;
         until_done(&harness).await;
         operator.stop().await.unwrap();
         assert_eq!(finished.try_recv(), Ok(()));
@@ -51,7 +51,7 @@ fn a_task_that_hangs_delays_neither_a_rollout_nor_the_stop_for_long() {
             harness.operator_with(harness.router(), "one", ControllerSettings::default(), |it| {
                 it.spawn(|_, _| std::future::pending());
             });
-        request(&harness, "POST", STATEFULSET_ROLLOUTS, statefulset_rollout_start("app:v1")).await;
+        request(&harness, "POST", STATEFULSET_ROLLOUTS, statefulset_rollout("app:v1")).await;
         until_done(&harness).await;
         timeout(Duration::from_secs(20), operator.stop()).await.unwrap().unwrap();
     });
@@ -73,7 +73,7 @@ fn a_step_is_one_reconcile_and_an_idle_rollout_can_be_woken_by_its_key() {
             timeout(Duration::from_secs(600), controller.step()).await.ok().map(Result::unwrap)
         };
         let web = Subject::new(Front::StatefulsetRollout, Key::new("default", "web"));
-        request(&harness, "POST", STATEFULSET_ROLLOUTS, statefulset_rollout_start("app:v1")).await;
+        request(&harness, "POST", STATEFULSET_ROLLOUTS, statefulset_rollout("app:v1")).await;
         assert_eq!(step().await, Some(web.clone()));
         wait(60).await;
         assert_eq!(

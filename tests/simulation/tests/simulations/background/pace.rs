@@ -100,14 +100,12 @@ async fn gap(interval: SignedDuration) -> Duration {
         &harness,
         "POST",
         super::STATEFULSET_ROLLOUTS,
-        super::statefulset_rollout_start("app:v1"),
+        super::statefulset_rollout("app:v1"),
     )
     .await;
     super::wait(30).await;
-    let (path, update) = (
-        format!("{}/web", super::STATEFULSET_ROLLOUTS),
-        super::statefulset_rollout_start("app:v2"),
-    );
+    let (path, update) =
+        (format!("{}/web", super::STATEFULSET_ROLLOUTS), super::statefulset_rollout("app:v2"));
     super::request(&harness, "PATCH", &path, update).await;
     super::wait(60).await;
     let first = times.try_recv().expect("an eviction");

@@ -10,7 +10,7 @@ use simulation::services::integrations;
 use simulation::{Harness, Operator, in_virtual_time};
 use tokio::sync::Notify;
 
-use super::{STATEFULSET_ROLLOUTS, by_percent, list, request, statefulset, wait};
+use super::{STATEFULSET_ROLLOUTS, list, request, statefulset, statefulset_rollout, wait};
 
 const CHANNEL: &str = "#rollouts";
 const SETS: &str = "/apis/apps/v1/namespaces/default/statefulsets";
@@ -40,9 +40,9 @@ async fn change(harness: &Harness, collection: &str, patch: Value) {
 }
 
 async fn roll_out_by_percent(harness: &Harness) {
-    request(harness, "POST", STATEFULSET_ROLLOUTS, statefulset_rollout_start("app:v1")).await;
+    request(harness, "POST", STATEFULSET_ROLLOUTS, statefulset_rollout("app:v1")).await;
     change(harness, STATEFULSET_ROLLOUTS, json!({"spec": {"channel": CHANNEL}})).await;
-    change(harness, STATEFULSET_ROLLOUTS, statefulset_rollout_start("app:v2")).await;
+    change(harness, STATEFULSET_ROLLOUTS, statefulset_rollout("app:v2")).await;
 }
 
 async fn release_one_step(harness: &Harness) {
@@ -217,7 +217,7 @@ fn an_interrupted_rollback_is_not_reported_as_finished() {
 #[test]
 fn a_failure_is_announced_but_neither_an_old_rollout_nor_scaling() {
     run(async |harness, services| {
-        request(harness, "POST", STATEFULSET_ROLLOUTS, statefulset_rollout_start("app:v1")).await;
+        request(harness, "POST", STATEFULSET_ROLLOUTS, statefulset_rollout("app:v1")).await;
         wait(700).await;
         change(
             harness,
@@ -225,14 +225,14 @@ fn a_failure_is_announced_but_neither_an_old_rollout_nor_scaling() {
             json!({"spec": {"channel": CHANNEL, "progressDeadlineSeconds": 30, "onFailure": "RollBack"}}),
         )
         .await;
-        change(harness, STATEFULSET_ROLLOUTS, statefulset_rollout_start("app:v2")).await;
+        change(harness, STATEFULSET_ROLLOUTS, statefulset_rollout("app:v2")).await;
         change(
             harness,
             STATEFULSET_ROLLOUTS,
             json!({"spec": {"statefulset": {"spec": {"replicas": 3}}}}),
         )
         .await;
-        change(harness, STATEFULSET_ROLLOUTS, statefulset_rollout_start("app:broken")).await;
+        change(harness, STATEFULSET_ROLLOUTS, statefulset_rollout("app:broken")).await;
         wait(30).await;
         assert_channel(
             services,
@@ -244,7 +244,7 @@ fn a_failure_is_announced_but_neither_an_old_rollout_nor_scaling() {
 #[test]
 fn syncs_of_a_rejected_template_repeat_no_message_and_no_callback() {
     run(async |harness, services| {
-        let mut rollout = statefulset_rollout_start("app:v1");
+        let mut rollout = statefulset_rollout("app:v1");
         rollout["spec"]["channel"] = json!(CHANNEL);
         rollout["spec"]["bapi"] = json!({"bapiUrl": services.url, "stageId": "one"});
         request(harness, "POST", STATEFULSET_ROLLOUTS, rollout).await;
@@ -253,7 +253,7 @@ fn syncs_of_a_rejected_template_repeat_no_message_and_no_callback() {
         let path = format!("{STATEFULSET_ROLLOUTS}/web?fieldManager=helm-controller");
         // A merge patch leaves the rollback's defaults in the template.
         let sync = async |replicas: usize, cpu: Value| {
-            let mut patch = statefulset_rollout_start("app:broken");
+            let mut patch = statefulset_rollout("app:broken");
             patch["spec"]["rolloutIdentity"] = json!(replicas.to_string());
             patch["spec"]["percent"] = json!(10 * replicas);
             let set = &mut patch["spec"]["statefulset"]["spec"];
