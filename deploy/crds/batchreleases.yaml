@@ -202,6 +202,51 @@ spec:
                   - type
                   type: object
                 type: array
+              details:
+                description: What the messages of this status say, for programs.
+                properties:
+                  annotations:
+                    description: The annotations for pace and order that hold the rollout.
+                    items:
+                      type: string
+                    type: array
+                  heldBy:
+                    description: "Where to lift the hold: Budget, Annotation, Workload or AdmissionPolicy."
+                    type: string
+                  member:
+                    description: The member of the group that is waited for.
+                    type: string
+                  messagesHash:
+                    description: >-
+                      A hash of those messages. An older operator changes them and leaves the details
+                      behind.
+                    type: string
+                  pod:
+                    description: The Pod that is waited for.
+                    type: string
+                  podFault:
+                    description: "Why it cannot start: ImageUnavailable, Misconfigured, Crashing, Unschedulable or NotCreated."
+                    type: string
+                  step:
+                    description: "Of a Rollout: the step that its BatchRelease works on."
+                    format: int64
+                    type: integer
+                  stepMessage:
+                    description: Why it does not, and any surplus.
+                    type: string
+                  stepReady:
+                    description: Whether that step has its Pods.
+                    type: boolean
+                  strandedPods:
+                    description: The first few of them.
+                    items:
+                      type: string
+                    type: array
+                  strandedReplicas:
+                    description: How many Pods are down because of Nodes.
+                    format: int64
+                    type: integer
+                type: object
               domain:
                 description: The domain that is being updated, under the annotation sluice.dev/update-by.
                 type: string
@@ -531,6 +576,51 @@ spec:
                   - type
                   type: object
                 type: array
+              details:
+                description: What the messages of this status say, for programs.
+                properties:
+                  annotations:
+                    description: The annotations for pace and order that hold the rollout.
+                    items:
+                      type: string
+                    type: array
+                  heldBy:
+                    description: "Where to lift the hold: Budget, Annotation, Workload or AdmissionPolicy."
+                    type: string
+                  member:
+                    description: The member of the group that is waited for.
+                    type: string
+                  messagesHash:
+                    description: >-
+                      A hash of those messages. An older operator changes them and leaves the details
+                      behind.
+                    type: string
+                  pod:
+                    description: The Pod that is waited for.
+                    type: string
+                  podFault:
+                    description: "Why it cannot start: ImageUnavailable, Misconfigured, Crashing, Unschedulable or NotCreated."
+                    type: string
+                  step:
+                    description: "Of a Rollout: the step that its BatchRelease works on."
+                    format: int64
+                    type: integer
+                  stepMessage:
+                    description: Why it does not, and any surplus.
+                    type: string
+                  stepReady:
+                    description: Whether that step has its Pods.
+                    type: boolean
+                  strandedPods:
+                    description: The first few of them.
+                    items:
+                      type: string
+                    type: array
+                  strandedReplicas:
+                    description: How many Pods are down because of Nodes.
+                    format: int64
+                    type: integer
+                type: object
               domain:
                 description: The domain that is being updated, under the annotation sluice.dev/update-by.
                 type: string

@@ -692,6 +692,51 @@ spec:
               currentStepState:
                 description: The state of that step, for `kubectl get`.
                 type: string
+              details:
+                description: What the messages of this status say, for programs.
+                properties:
+                  annotations:
+                    description: The annotations for pace and order that hold the rollout.
+                    items:
+                      type: string
+                    type: array
+                  heldBy:
+                    description: "Where to lift the hold: Budget, Annotation, Workload or AdmissionPolicy."
+                    type: string
+                  member:
+                    description: The member of the group that is waited for.
+                    type: string
+                  messagesHash:
+                    description: >-
+                      A hash of those messages. An older operator changes them and leaves the details
+                      behind.
+                    type: string
+                  pod:
+                    description: The Pod that is waited for.
+                    type: string
+                  podFault:
+                    description: "Why it cannot start: ImageUnavailable, Misconfigured, Crashing, Unschedulable or NotCreated."
+                    type: string
+                  step:
+                    description: "Of a Rollout: the step that its BatchRelease works on."
+                    format: int64
+                    type: integer
+                  stepMessage:
+                    description: Why it does not, and any surplus.
+                    type: string
+                  stepReady:
+                    description: Whether that step has its Pods.
+                    type: boolean
+                  strandedPods:
+                    description: The first few of them.
+                    items:
+                      type: string
+                    type: array
+                  strandedReplicas:
+                    description: How many Pods are down because of Nodes.
+                    format: int64
+                    type: integer
+                type: object
               domain:
                 description: The domain that is being updated, under the annotation sluice.dev/update-by.
                 type: string
@@ -784,6 +829,11 @@ spec:
                     default: false
                     description: Whether it has been applied again, and is kept from the Pods.
                     type: boolean
+                  image:
+                    description: >-
+                      Its first image that the stable revision lacks, or else that of its first
+                      container.
+                    type: string
                   revision:
                     default: ""
                     description: The rejected revision.
@@ -915,6 +965,22 @@ spec:
                   pinnedRevision:
                     description: The only revision that the stable Service selects.
                     type: string
+                  references:
+                    description: The objects of customNetworkRefs.
+                    items:
+                      description: An object that routes requests.
+                      properties:
+                        apiVersion:
+                          description: Its apiVersion.
+                          type: string
+                        kind:
+                          description: Its kind.
+                          type: string
+                        name:
+                          description: Its name.
+                          type: string
+                      type: object
+                    type: array
                   routeGeneration:
                     description: >-
                       The HTTPRoute's generation before the release changed it. A status of an older
@@ -1660,6 +1726,51 @@ spec:
                   - type
                   type: object
                 type: array
+              details:
+                description: What the messages of this status say, for programs.
+                properties:
+                  annotations:
+                    description: The annotations for pace and order that hold the rollout.
+                    items:
+                      type: string
+                    type: array
+                  heldBy:
+                    description: "Where to lift the hold: Budget, Annotation, Workload or AdmissionPolicy."
+                    type: string
+                  member:
+                    description: The member of the group that is waited for.
+                    type: string
+                  messagesHash:
+                    description: >-
+                      A hash of those messages. An older operator changes them and leaves the details
+                      behind.
+                    type: string
+                  pod:
+                    description: The Pod that is waited for.
+                    type: string
+                  podFault:
+                    description: "Why it cannot start: ImageUnavailable, Misconfigured, Crashing, Unschedulable or NotCreated."
+                    type: string
+                  step:
+                    description: "Of a Rollout: the step that its BatchRelease works on."
+                    format: int64
+                    type: integer
+                  stepMessage:
+                    description: Why it does not, and any surplus.
+                    type: string
+                  stepReady:
+                    description: Whether that step has its Pods.
+                    type: boolean
+                  strandedPods:
+                    description: The first few of them.
+                    items:
+                      type: string
+                    type: array
+                  strandedReplicas:
+                    description: How many Pods are down because of Nodes.
+                    format: int64
+                    type: integer
+                type: object
               domain:
                 description: The domain that is being updated, under the annotation sluice.dev/update-by.
                 type: string
@@ -1752,6 +1863,11 @@ spec:
                     default: false
                     description: Whether it has been applied again, and is kept from the Pods.
                     type: boolean
+                  image:
+                    description: >-
+                      Its first image that the stable revision lacks, or else that of its first
+                      container.
+                    type: string
                   revision:
                     default: ""
                     description: The rejected revision.
@@ -1883,6 +1999,22 @@ spec:
                   pinnedRevision:
                     description: The only revision that the stable Service selects.
                     type: string
+                  references:
+                    description: The objects of customNetworkRefs.
+                    items:
+                      description: An object that routes requests.
+                      properties:
+                        apiVersion:
+                          description: Its apiVersion.
+                          type: string
+                        kind:
+                          description: Its kind.
+                          type: string
+                        name:
+                          description: Its name.
+                          type: string
+                      type: object
+                    type: array
                   routeGeneration:
                     description: >-
                       The HTTPRoute's generation before the release changed it. A status of an older

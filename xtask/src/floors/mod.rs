@@ -153,10 +153,10 @@ mod tests {
 
     #[test]
     fn a_crate_uses_lower_floors_only() {
-        check(&[("engine", &[]), ("api", &["engine", "serde"])], &[]);
+        check(&[("engine", &[]), ("resources", &["engine", "serde"])], &[]);
         check(
-            &[("engine", &["api"]), ("api", &[])],
-            &["engine (floor 0) uses api (floor 1); only lower floors may be used"],
+            &[("engine", &["resources"]), ("resources", &[])],
+            &["engine (floor 0) uses resources (floor 1); only lower floors may be used"],
         );
         check(
             &[("engine", &["simcluster"]), ("simcluster", &[])],

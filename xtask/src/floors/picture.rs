@@ -69,13 +69,16 @@ mod tests {
     fn the_picture_shows_our_crates_from_the_top() {
         let members = BTreeMap::from([
             ("engine".to_owned(), member("crates/engine", &["jiff"], &["proptest"])),
-            ("api".to_owned(), member("crates/resources", &["engine", "serde"], &["simcluster"])),
+            (
+                "resources".to_owned(),
+                member("crates/resources", &["engine", "serde"], &["simcluster"]),
+            ),
             ("simcluster".to_owned(), member("crates/simcluster", &[], &[])),
-            ("xtask".to_owned(), member("xtask", &["api"], &[])),
+            ("xtask".to_owned(), member("xtask", &["resources"], &[])),
         ]);
         let picture = draw(&members);
         let place = |text: &str| picture.find(text).unwrap_or_else(|| panic!("{text}\n{picture}"));
-        assert!(place("    1  api") < place("uses: engine"));
+        assert!(place("    1  resources") < place("uses: engine"));
         assert!(place("uses: engine") < place("its tests use: simcluster"));
         assert!(place("its tests use: simcluster") < place("    0  engine"));
         assert!(place("    0  simcluster") < place("beside xtask"));

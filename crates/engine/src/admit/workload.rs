@@ -1,7 +1,7 @@
 //! Admission of workload changes. Holds a change if a Rollout manages the workload, restores a hold that
 //! another writer removes mid-release, and passes everything else through.
 //!
-//! The decision is the same for every kind; `cluster::workload` builds the kind-specific patch.
+//! The decision is the same for every kind; `objects::workload` builds the kind-specific patch.
 //!
 //! Writers are never identified by username: an account may have several, and users may run the operator
 //! under their own. A hand-back is recognised by what the write removes and by whether a release is still

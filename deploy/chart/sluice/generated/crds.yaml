@@ -1027,6 +1027,51 @@ items:
                 deleted:
                   description: True when the StatefulSet under management was deleted.
                   type: boolean
+                details:
+                  description: What the messages of this status say, for programs.
+                  properties:
+                    annotations:
+                      description: The annotations for pace and order that hold the rollout.
+                      items:
+                        type: string
+                      type: array
+                    heldBy:
+                      description: "Where to lift the hold: Budget, Annotation, Workload or AdmissionPolicy."
+                      type: string
+                    member:
+                      description: The member of the group that is waited for.
+                      type: string
+                    messagesHash:
+                      description: >-
+                        A hash of those messages. An older operator changes them and leaves the details
+                        behind.
+                      type: string
+                    pod:
+                      description: The Pod that is waited for.
+                      type: string
+                    podFault:
+                      description: "Why it cannot start: ImageUnavailable, Misconfigured, Crashing, Unschedulable or NotCreated."
+                      type: string
+                    step:
+                      description: "Of a Rollout: the step that its BatchRelease works on."
+                      format: int64
+                      type: integer
+                    stepMessage:
+                      description: Why it does not, and any surplus.
+                      type: string
+                    stepReady:
+                      description: Whether that step has its Pods.
+                      type: boolean
+                    strandedPods:
+                      description: The first few of them.
+                      items:
+                        type: string
+                      type: array
+                    strandedReplicas:
+                      description: How many Pods are down because of Nodes.
+                      format: int64
+                      type: integer
+                  type: object
                 domain:
                   description: The domain that is being updated, under the annotation sluice.dev/update-by.
                   nullable: true
@@ -1216,6 +1261,11 @@ items:
                       default: false
                       description: Whether it has been applied again, and is kept from the Pods.
                       type: boolean
+                    image:
+                      description: >-
+                        Its first image that the stable revision lacks, or else that of its first
+                        container.
+                      type: string
                     revision:
                       default: ""
                       description: The rejected revision.
@@ -2098,6 +2148,51 @@ items:
                 currentStepState:
                   description: The state of that step, for `kubectl get`.
                   type: string
+                details:
+                  description: What the messages of this status say, for programs.
+                  properties:
+                    annotations:
+                      description: The annotations for pace and order that hold the rollout.
+                      items:
+                        type: string
+                      type: array
+                    heldBy:
+                      description: "Where to lift the hold: Budget, Annotation, Workload or AdmissionPolicy."
+                      type: string
+                    member:
+                      description: The member of the group that is waited for.
+                      type: string
+                    messagesHash:
+                      description: >-
+                        A hash of those messages. An older operator changes them and leaves the details
+                        behind.
+                      type: string
+                    pod:
+                      description: The Pod that is waited for.
+                      type: string
+                    podFault:
+                      description: "Why it cannot start: ImageUnavailable, Misconfigured, Crashing, Unschedulable or NotCreated."
+                      type: string
+                    step:
+                      description: "Of a Rollout: the step that its BatchRelease works on."
+                      format: int64
+                      type: integer
+                    stepMessage:
+                      description: Why it does not, and any surplus.
+                      type: string
+                    stepReady:
+                      description: Whether that step has its Pods.
+                      type: boolean
+                    strandedPods:
+                      description: The first few of them.
+                      items:
+                        type: string
+                      type: array
+                    strandedReplicas:
+                      description: How many Pods are down because of Nodes.
+                      format: int64
+                      type: integer
+                  type: object
                 domain:
                   description: The domain that is being updated, under the annotation sluice.dev/update-by.
                   type: string
@@ -2190,6 +2285,11 @@ items:
                       default: false
                       description: Whether it has been applied again, and is kept from the Pods.
                       type: boolean
+                    image:
+                      description: >-
+                        Its first image that the stable revision lacks, or else that of its first
+                        container.
+                      type: string
                     revision:
                       default: ""
                       description: The rejected revision.
@@ -2321,6 +2421,22 @@ items:
                     pinnedRevision:
                       description: The only revision that the stable Service selects.
                       type: string
+                    references:
+                      description: The objects of customNetworkRefs.
+                      items:
+                        description: An object that routes requests.
+                        properties:
+                          apiVersion:
+                            description: Its apiVersion.
+                            type: string
+                          kind:
+                            description: Its kind.
+                            type: string
+                          name:
+                            description: Its name.
+                            type: string
+                        type: object
+                      type: array
                     routeGeneration:
                       description: >-
                         The HTTPRoute's generation before the release changed it. A status of an older
@@ -3066,6 +3182,51 @@ items:
                     - type
                     type: object
                   type: array
+                details:
+                  description: What the messages of this status say, for programs.
+                  properties:
+                    annotations:
+                      description: The annotations for pace and order that hold the rollout.
+                      items:
+                        type: string
+                      type: array
+                    heldBy:
+                      description: "Where to lift the hold: Budget, Annotation, Workload or AdmissionPolicy."
+                      type: string
+                    member:
+                      description: The member of the group that is waited for.
+                      type: string
+                    messagesHash:
+                      description: >-
+                        A hash of those messages. An older operator changes them and leaves the details
+                        behind.
+                      type: string
+                    pod:
+                      description: The Pod that is waited for.
+                      type: string
+                    podFault:
+                      description: "Why it cannot start: ImageUnavailable, Misconfigured, Crashing, Unschedulable or NotCreated."
+                      type: string
+                    step:
+                      description: "Of a Rollout: the step that its BatchRelease works on."
+                      format: int64
+                      type: integer
+                    stepMessage:
+                      description: Why it does not, and any surplus.
+                      type: string
+                    stepReady:
+                      description: Whether that step has its Pods.
+                      type: boolean
+                    strandedPods:
+                      description: The first few of them.
+                      items:
+                        type: string
+                      type: array
+                    strandedReplicas:
+                      description: How many Pods are down because of Nodes.
+                      format: int64
+                      type: integer
+                  type: object
                 domain:
                   description: The domain that is being updated, under the annotation sluice.dev/update-by.
                   type: string
@@ -3158,6 +3319,11 @@ items:
                       default: false
                       description: Whether it has been applied again, and is kept from the Pods.
                       type: boolean
+                    image:
+                      description: >-
+                        Its first image that the stable revision lacks, or else that of its first
+                        container.
+                      type: string
                     revision:
                       default: ""
                       description: The rejected revision.
@@ -3289,6 +3455,22 @@ items:
                     pinnedRevision:
                       description: The only revision that the stable Service selects.
                       type: string
+                    references:
+                      description: The objects of customNetworkRefs.
+                      items:
+                        description: An object that routes requests.
+                        properties:
+                          apiVersion:
+                            description: Its apiVersion.
+                            type: string
+                          kind:
+                            description: Its kind.
+                            type: string
+                          name:
+                            description: Its name.
+                            type: string
+                        type: object
+                      type: array
                     routeGeneration:
                       description: >-
                         The HTTPRoute's generation before the release changed it. A status of an older
@@ -3577,6 +3759,51 @@ items:
                     - type
                     type: object
                   type: array
+                details:
+                  description: What the messages of this status say, for programs.
+                  properties:
+                    annotations:
+                      description: The annotations for pace and order that hold the rollout.
+                      items:
+                        type: string
+                      type: array
+                    heldBy:
+                      description: "Where to lift the hold: Budget, Annotation, Workload or AdmissionPolicy."
+                      type: string
+                    member:
+                      description: The member of the group that is waited for.
+                      type: string
+                    messagesHash:
+                      description: >-
+                        A hash of those messages. An older operator changes them and leaves the details
+                        behind.
+                      type: string
+                    pod:
+                      description: The Pod that is waited for.
+                      type: string
+                    podFault:
+                      description: "Why it cannot start: ImageUnavailable, Misconfigured, Crashing, Unschedulable or NotCreated."
+                      type: string
+                    step:
+                      description: "Of a Rollout: the step that its BatchRelease works on."
+                      format: int64
+                      type: integer
+                    stepMessage:
+                      description: Why it does not, and any surplus.
+                      type: string
+                    stepReady:
+                      description: Whether that step has its Pods.
+                      type: boolean
+                    strandedPods:
+                      description: The first few of them.
+                      items:
+                        type: string
+                      type: array
+                    strandedReplicas:
+                      description: How many Pods are down because of Nodes.
+                      format: int64
+                      type: integer
+                  type: object
                 domain:
                   description: The domain that is being updated, under the annotation sluice.dev/update-by.
                   type: string
@@ -3906,6 +4133,51 @@ items:
                     - type
                     type: object
                   type: array
+                details:
+                  description: What the messages of this status say, for programs.
+                  properties:
+                    annotations:
+                      description: The annotations for pace and order that hold the rollout.
+                      items:
+                        type: string
+                      type: array
+                    heldBy:
+                      description: "Where to lift the hold: Budget, Annotation, Workload or AdmissionPolicy."
+                      type: string
+                    member:
+                      description: The member of the group that is waited for.
+                      type: string
+                    messagesHash:
+                      description: >-
+                        A hash of those messages. An older operator changes them and leaves the details
+                        behind.
+                      type: string
+                    pod:
+                      description: The Pod that is waited for.
+                      type: string
+                    podFault:
+                      description: "Why it cannot start: ImageUnavailable, Misconfigured, Crashing, Unschedulable or NotCreated."
+                      type: string
+                    step:
+                      description: "Of a Rollout: the step that its BatchRelease works on."
+                      format: int64
+                      type: integer
+                    stepMessage:
+                      description: Why it does not, and any surplus.
+                      type: string
+                    stepReady:
+                      description: Whether that step has its Pods.
+                      type: boolean
+                    strandedPods:
+                      description: The first few of them.
+                      items:
+                        type: string
+                      type: array
+                    strandedReplicas:
+                      description: How many Pods are down because of Nodes.
+                      format: int64
+                      type: integer
+                  type: object
                 domain:
                   description: The domain that is being updated, under the annotation sluice.dev/update-by.
                   type: string
