@@ -88,7 +88,7 @@ impl Fields<'_> {
         for (field, value) in numbers(check) {
             match value {
                 Some(value) if !value.is_finite() => {
-                    self.breaks(field, value, "must be a finite number")
+                    self.breaks(field, value, "must be a finite number");
                 }
                 Some(value) if value < 0.0 && field.starts_with("tolerance") => {
                     self.breaks(field, value, "must be 0 or more");
@@ -107,7 +107,7 @@ impl Fields<'_> {
         }
         match (&check.query, &check.url) {
             (Some(_), Some(_)) => {
-                self.error("url", "cannot go with `query`", "make them two checks")
+                self.error("url", "cannot go with `query`", "make them two checks");
             }
             (None, None) => self.error("", "needs a `preset`, a `query` or a `url`", "add one"),
             (Some(query), None) => self.query(check, query),

@@ -157,7 +157,7 @@ fn the_manual_states_the_limits() {
         ("| event streams", streams_per_caller(CONNECTIONS)),
         ("The server raises", FILES_PER_CLUSTER),
         ("The server raises", SPARE_FILES),
-        ("The server raises", FEWEST_CONNECTIONS),
+        ("Connections get", FEWEST_CONNECTIONS),
     ];
     assert_eq!([11_727, 11_728].map(|files| connections(files, 200) == CONNECTIONS), [false, true]);
     for (start, number) in rows {
