@@ -222,7 +222,7 @@ impl App {
         Ok(objects)
     }
 
-    async fn until_rollout(
+    pub(crate) async fn until_rollout(
         &mut self,
         claim: &str,
         holds: impl Fn(&Value) -> bool,

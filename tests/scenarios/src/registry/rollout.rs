@@ -72,6 +72,7 @@ macro_rules! with_rollout_scenarios {
                 a_rollback_outlasts_argo_cds_replacements,
                 a_rollback_outlasts_fluxs_kustomization,
                 a_rollback_outlasts_fluxs_helm_retries,
+                a_revert_or_a_persons_repeat_ends_the_hold,
             }
             scaled {
                 a_set_that_grows_in_a_step_reverts_the_surplus,

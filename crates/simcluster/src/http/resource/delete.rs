@@ -31,6 +31,7 @@ impl Call<'_> {
             old_object: Value::Null,
             dry_run,
             user: self.asked.user.clone(),
+            field_manager: None,
         }
     }
 

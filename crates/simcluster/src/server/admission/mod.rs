@@ -231,6 +231,7 @@ impl Server {
                     old_object: (*convert::served(kind, &old)).clone(),
                     dry_run: options.dry_run,
                     user: user.clone(),
+                    field_manager: None,
                 })
             })
             .await?;

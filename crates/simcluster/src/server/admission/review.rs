@@ -34,6 +34,8 @@ pub struct Subject {
     pub dry_run: bool,
     /// Who writes.
     pub user: User,
+    /// The `fieldManager` of a write, if it names one.
+    pub field_manager: Option<String>,
 }
 
 impl Subject {
@@ -49,6 +51,7 @@ impl Subject {
             old_object: shown(before),
             dry_run: options.dry_run,
             user: options.user.clone(),
+            field_manager: options.manager_given.then(|| options.manager.clone()),
         }
     }
 }
@@ -80,6 +83,11 @@ pub(super) fn request(subject: &Subject, shown: &Subject, hook: &str) -> Value {
     });
     if kind.namespaced {
         request["namespace"] = json!(subject.namespace);
+    }
+    if let Some(manager) = &subject.field_manager {
+        let kind = if subject.operation == "CREATE" { "CreateOptions" } else { "UpdateOptions" };
+        request["options"] =
+            json!({"apiVersion": "meta.k8s.io/v1", "kind": kind, "fieldManager": manager});
     }
     if !subject.subresource.is_empty() {
         request["subResource"] = json!(subject.subresource);
