@@ -140,8 +140,8 @@ pub(crate) fn warnings(rows: &[ListedRollout], paint: Paint, now: Timestamp) -> 
     for (first, titles) in by_reason.values() {
         let others = match &titles[1..] {
             [] => String::new(),
-            few if few.len() <= 5 => format!(" (likewise {})", few.join(", ")),
-            many => format!(" (likewise {} other rollouts)", many.len()),
+            few if few.len() <= 5 => format!(" (also {}: {})", first.reason, few.join(", ")),
+            many => format!(" (also {}: {} other rollouts)", first.reason, many.len()),
         };
         let line = match first.silent_since {
             Some(_) => super::warning(first, now),
