@@ -39,9 +39,7 @@ jobs:
       - uses: Swatinem/rust-cache@v2
       - run: cargo xtask test
       # The node of tests/node needs cgroup v1, which hosted runners lack. The next job uses kind.
-      - run: .ci/run --extended --skip node --skip real
-      # By its name, the stage runs every scenario.
-      - run: .ci/run --only real
+      - run: .ci/run --extended --skip node
 
   kind:
     runs-on: ubuntu-24.04

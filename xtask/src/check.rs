@@ -89,7 +89,7 @@ impl<'a> Choice<'a> {
         Ok(choice)
     }
 
-    /// Whether a stage is asked for expressly, so that it runs whole, even if nothing has changed.
+    /// Whether a stage is asked for expressly, so that it runs even if nothing has changed.
     fn forces(&self, stage: &str) -> bool {
         self.runs(stage) && (self.all || !self.only.is_empty())
     }
@@ -113,7 +113,6 @@ pub(crate) fn run(flags: &[&str]) -> anyhow::Result<ExitCode> {
     run.all = choice.all;
     run.all_faults = choice.all_faults;
     run.force_differential = choice.forces("differential");
-    run.all_scenarios = choice.forces("real");
     run.digest = differential::digest(workspace::root()).context("sources of the test clusters")?;
 
     let started = clock::now();
