@@ -5,10 +5,10 @@ use tokio::time::Instant;
 
 /// A clock. Clones show the same time.
 #[derive(Clone, Debug)]
-pub struct Clock(Source);
+pub struct Clock(TimeSource);
 
 #[derive(Clone, Debug)]
-enum Source {
+enum TimeSource {
     Wall,
     Virtual { epoch: Timestamp, since: Instant },
 }
@@ -16,19 +16,19 @@ enum Source {
 impl Clock {
     /// The machine's clock.
     pub fn system() -> Self {
-        Self(Source::Wall)
+        Self(TimeSource::Wall)
     }
 
     /// A clock that shows `epoch` now and goes with tokio's time, which tests pause and advance.
     pub fn starting_at(epoch: Timestamp) -> Self {
-        Self(Source::Virtual { epoch, since: Instant::now() })
+        Self(TimeSource::Virtual { epoch, since: Instant::now() })
     }
 
     /// The time.
     pub fn now(&self) -> Timestamp {
         match &self.0 {
-            Source::Wall => wall(),
-            Source::Virtual { epoch, since } => {
+            TimeSource::Wall => wall(),
+            TimeSource::Virtual { epoch, since } => {
                 let gone = SignedDuration::try_from(since.elapsed()).unwrap_or(SignedDuration::MAX);
                 epoch.saturating_add(gone).unwrap_or(Timestamp::MAX)
             }

@@ -22,7 +22,7 @@ pub(crate) type ReadRules = (UpdateRules, Vec<InvalidRule>);
 
 /// What a decision about the order of Pods rests on.
 #[derive(Clone, Debug)]
-pub struct Basis {
+pub struct PlacementBasis {
     /// How many changes had been noted when the Pods were observed.
     changes: u64,
     /// The domain in which the status has last announced the eviction of a ready Pod.
@@ -35,7 +35,7 @@ pub struct Basis {
     group_is_up: bool,
 }
 
-impl Basis {
+impl PlacementBasis {
     /// Takes in what a status has announced: the Pods in `evicting`, and their domain.
     pub fn announce(&mut self, evicting: &[Uid], record: &DomainRecord, placement: &Placement) {
         self.domain.clone_from(&record.last);
@@ -86,7 +86,7 @@ impl PlacementChanges {
 impl Caches {
     /// Whether the rules, leaders and domains are as they were observed, and no Pod has gone down since that
     /// the decision needs to be up.
-    pub fn is_placement_current(&self, subject: &Subject, basis: &Basis) -> bool {
+    pub fn is_placement_current(&self, subject: &Subject, basis: &PlacementBasis) -> bool {
         let stores = self.lock();
         if basis.group_is_up && stores.group(subject).is_some_and(|it| !it.are_others_up()) {
             return false;
@@ -116,12 +116,12 @@ impl Stores {
         budgets: &[&CachedBudget],
         record: &DomainRecord,
         finished: bool,
-    ) -> (Placement, Basis) {
+    ) -> (Placement, PlacementBasis) {
         let mut placement = Placement { group: self.group(subject), ..Placement::default() };
         if let [budget] = budgets {
             self.note_nodes_under(budget, pods, &mut placement);
         }
-        let mut basis = Basis {
+        let mut basis = PlacementBasis {
             changes: self.placement_changes.count,
             domain: record.last.clone(),
             stops_at_a_loss: rules.is_some_and(|(rules, _)| rules.max_unavailable.is_some()),

@@ -26,7 +26,7 @@ use serde_json::{Value, json};
 
 use super::rollout::marks::is_restored_copy;
 use crate::cache::pending::PendingWrites;
-use crate::cache::placement::{Basis, engine_rules};
+use crate::cache::placement::{PlacementBasis, engine_rules};
 use crate::cache::resource::Resource;
 use crate::cache::{Caches, Stores};
 
@@ -58,7 +58,7 @@ pub struct Observed {
     /// The canary Deployments of the world.
     pub canaries: Vec<Meta>,
     /// What the order of its Pods rests on.
-    pub basis: Basis,
+    pub basis: PlacementBasis,
     /// The engine's input.
     pub world: World,
 }

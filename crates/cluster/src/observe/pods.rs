@@ -40,7 +40,7 @@ impl Stores {
             }
             let fares_alike = |refusal: &str, other: &str| {
                 let [own, other] = [&seen.pod.revision, other].map(|it| snapshot.scheduling(it));
-                own.zip(other).is_some_and(|(own, other)| own.fares_like(other, refusal))
+                own.zip(other).is_some_and(|(own, other)| own.shares_refusal(other, refusal))
             };
             // A new template may be the fault, or for an old Pod the fix.
             let blameless =
@@ -59,7 +59,7 @@ impl Stores {
             Kind::Deployment | Kind::CloneSet => pods.retain(|pod| !is_replaced(pod)),
             Kind::DaemonSet | Kind::AdvancedDaemonSet => {
                 let unproven = !history.finished.iter().any(|it| it == update);
-                sort_out_daemons(snapshot, &mut pods, unproven.then_some(update));
+                exclude_lost_daemons(snapshot, &mut pods, unproven.then_some(update));
             }
         }
         pods
@@ -99,7 +99,7 @@ fn is_replaced(pod: &Pod) -> bool {
 ///
 /// But a network or storage agent can take its own Node down. Until most Pods of an `unproven` revision are up,
 /// those on dead Nodes go on counting, and one that crashes there is its own fault.
-fn sort_out_daemons(snapshot: &Snapshot<'_>, pods: &mut Vec<Pod>, unproven: Option<&str>) {
+fn exclude_lost_daemons(snapshot: &Snapshot<'_>, pods: &mut Vec<Pod>, unproven: Option<&str>) {
     let new = || pods.iter().filter(|pod| Some(pod.revision.as_str()) == unproven);
     let (lost, up) =
         (new().filter(|pod| pod.is_lost()).count(), new().filter(|pod| pod.is_up()).count());

@@ -19,7 +19,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use tracing::warn;
 
-use crate::cache::placement::{Basis, engine_rules};
+use crate::cache::placement::{PlacementBasis, engine_rules};
 use crate::cache::readings::SlackReceipt;
 use crate::cache::resource::Resource;
 use crate::cache::{Caches, Stores};
@@ -49,7 +49,7 @@ pub struct Observed {
     /// The API path of the revision that `onFailure: RollBack` restores. Without one, the rollout holds.
     pub rollback_source: Option<String>,
     /// What the order of its Pods rests on.
-    pub basis: Basis,
+    pub basis: PlacementBasis,
     /// The engine's input.
     pub world: World,
 }
@@ -204,7 +204,7 @@ impl Related<'_> {
         rival: Option<String>,
         settings: &Settings,
         mut outcome: Outcome,
-    ) -> (World, Basis) {
+    ) -> (World, PlacementBasis) {
         let Self { stores, seen, rollout, asked, repeat, desired, set, drift } = self;
         let status =
             rollout.status.as_ref().map(statefulset_rollout::engine_status).unwrap_or_default();

@@ -72,21 +72,22 @@ fn borrows(manager: &str, operation: &str, subresource: &str) -> bool {
 pub fn any_borrowed<'de, D: Deserializer<'de>>(deserializer: D) -> Result<bool, D::Error> {
     #[derive(Default, Deserialize)]
     #[serde(default)]
-    struct Outline {
+    struct EntryOutline {
         manager: String,
         operation: String,
         subresource: String,
         #[serde(rename = "fieldsV1")]
-        fields: Option<Top>,
+        fields: Option<TopLevelFields>,
     }
     #[derive(Deserialize)]
-    struct Top {
+    struct TopLevelFields {
         #[serde(rename = "f:spec")]
         spec: Option<IgnoredAny>,
     }
-    let entries: Vec<Outline> = null_is_empty(deserializer)?;
+    let entries: Vec<EntryOutline> = null_is_empty(deserializer)?;
     let (ours, others): (Vec<_>, Vec<_>) =
         entries.iter().partition(|it| borrows(&it.manager, &it.operation, &it.subresource));
-    let in_spec = |entry: &&Outline| entry.fields.as_ref().is_some_and(|top| top.spec.is_some());
+    let in_spec =
+        |entry: &&EntryOutline| entry.fields.as_ref().is_some_and(|top| top.spec.is_some());
     Ok(ours.iter().any(in_spec) && !others.is_empty())
 }

@@ -64,7 +64,7 @@ pub fn returned(before: &Value, after: &Value) -> Option<Value> {
         let mut path = [spec, &["f:template"]].concat();
         if let Some(template) = borrowed.get(&path).map(without_restart) {
             let author = author(&entries, spec);
-            bequeath(&mut entries, author, &template, &mut path);
+            transfer(&mut entries, author, &template, &mut path);
         }
     }
     let entries = entries.into_iter().filter(|entry| !entry.fields.is_empty());
@@ -145,31 +145,33 @@ fn restore_owners(entries: &mut Vec<Entry>, earlier: Vec<Entry>) {
 /// writer changes.
 fn author(entries: &[Entry], spec: &[&str]) -> Option<usize> {
     let selector = [spec, &["f:selector"]].concat();
-    likeliest(entries, |entry| entry.fields.get(&selector).is_some())
+    likeliest_owner(entries, |entry| entry.fields.get(&selector).is_some())
 }
 
-fn likeliest(entries: &[Entry], owns: impl Fn(&Entry) -> bool) -> Option<usize> {
+fn likeliest_owner(entries: &[Entry], owns: impl Fn(&Entry) -> bool) -> Option<usize> {
     let owners = entries.iter().enumerate().filter(|(_, entry)| entry.may_inherit() && owns(entry));
     owners.max_by_key(|(_, entry)| entry.rank()).map(|(index, _)| index)
 }
 
-/// Gives `fields`, which lie below `path`, to `heir`. What lies in another manager's list item, such as an
+/// Gives `fields`, which lie below `path`, to `new_owner`. What lies in another manager's list item, such as an
 /// injected container, goes to that manager.
-fn bequeath<'a>(
+fn transfer<'a>(
     entries: &mut [Entry],
-    heir: Option<usize>,
+    new_owner: Option<usize>,
     fields: &'a FieldSet,
     path: &mut Vec<&'a str>,
 ) {
     for (step, below) in &fields.below {
         path.push(step);
         let owns = |entry: &Entry| entry.fields.contains(path);
-        let is_foreign = step.starts_with("k:") && !heir.is_some_and(|heir| owns(&entries[heir]));
-        let heir = if is_foreign { likeliest(entries, owns).or(heir) } else { heir };
-        if let Some(heir) = heir.filter(|_| below.member) {
-            entries[heir].fields.insert(path);
+        let is_foreign =
+            step.starts_with("k:") && !new_owner.is_some_and(|new_owner| owns(&entries[new_owner]));
+        let new_owner =
+            if is_foreign { likeliest_owner(entries, owns).or(new_owner) } else { new_owner };
+        if let Some(new_owner) = new_owner.filter(|_| below.member) {
+            entries[new_owner].fields.insert(path);
         }
-        bequeath(entries, heir, below, path);
+        transfer(entries, new_owner, below, path);
         path.pop();
     }
 }

@@ -23,7 +23,8 @@ pub fn entry(
     rejected: &Value,
     restored: &Value,
 ) -> Option<(String, Value)> {
-    let status = RejectedStatus { image: telling_image(rejected, restored), ..rejection?.into() };
+    let status =
+        RejectedStatus { image: distinguishing_image(rejected, restored), ..rejection?.into() };
     let restored_version = pod_version(restored).version;
     let [template, restored] = [rejected, restored].map(template_fingerprint);
     let record = Record { rejected: status, template, restored, restored_version };
@@ -31,7 +32,7 @@ pub fn entry(
 }
 
 /// The first image that only the rejected template has, or else its first.
-fn telling_image(rejected: &Value, restored: &Value) -> String {
+fn distinguishing_image(rejected: &Value, restored: &Value) -> String {
     let [rejected, restored] = [rejected, restored].map(|template| {
         let lists = ["containers", "initContainers"].map(|it| template["spec"][it].as_array());
         Vec::from_iter(lists.into_iter().flatten().flatten().filter_map(|it| it["image"].as_str()))

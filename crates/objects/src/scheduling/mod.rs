@@ -55,7 +55,7 @@ impl Scheduling {
     }
 
     /// Whether the scheduler's `refusal` of a Pod would hold for one of `other` too.
-    pub fn fares_like(&self, other: &Self, refusal: &str) -> bool {
+    pub fn shares_refusal(&self, other: &Self, refusal: &str) -> bool {
         (&self.selection, &self.constraints) == (&other.selection, &other.constraints)
             && (self.resources == other.resources || !refusal.contains("Insufficient"))
     }

@@ -69,6 +69,6 @@ fn a_refusal_is_the_templates_only_if_it_asks_for_something_new() {
         (&json!({"containers": [{"ports": [{"hostPort": 80}]}]}), "no free ports", false),
     ] {
         let [old, new] = [&json!({}), change].map(|it| Scheduling::of(&template(it)));
-        assert_eq!(new.fares_like(&old, refusal), alike, "{change}: {refusal}");
+        assert_eq!(new.shares_refusal(&old, refusal), alike, "{change}: {refusal}");
     }
 }

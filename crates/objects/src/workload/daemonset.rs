@@ -126,7 +126,7 @@ impl Patcher for DaemonSets {
     }
 }
 
-/// The type that was put aside. Beside `RollingUpdate`, it is that of an earlier release.
+/// The type that was saved. Beside `RollingUpdate`, it is that of an earlier release.
 fn saved(object: &Value) -> Option<&str> {
     annotation(object, DAEMONSET_ORIGINAL_STRATEGY).filter(|_| kind(object) == "OnDelete")
 }

@@ -166,12 +166,12 @@ impl Patcher for Deployments {
         draft.label(CONTROLLED_BY_ADVANCED, "true");
         draft.label_stable(live, take.stable);
         if let Some(Original::Rolling(own)) = take.keep {
-            let mut kept = put_aside();
+            let mut kept = saved_defaults();
             // Without bounds: whose own strategy is Recreate is given that back.
             if !recreates(live) || !live["spec"]["strategy"]["rollingUpdate"].is_null() {
                 kept["rollingUpdate"] = written(own);
             }
-            if !is_put_aside(live) {
+            if !is_strategy_saved(live) {
                 draft.annotate(DEPLOYMENT_STRATEGY, kept.to_string());
             }
         }
@@ -209,7 +209,7 @@ impl Patcher for Deployments {
     }
 
     fn held_fields(&self, object: &Value) -> &'static [&'static str] {
-        if is_put_aside(object) {
+        if is_strategy_saved(object) {
             return &["strategy", "paused"];
         }
         if marked(object) && is_paused(object) { &["paused"] } else { &[] }
@@ -220,7 +220,7 @@ impl Patcher for Deployments {
     }
 
     fn corrupt_annotation(&self, object: &Value) -> Option<String> {
-        let lost = is_put_aside(object) && saved(object).is_none();
+        let lost = is_strategy_saved(object) && saved(object).is_none();
         lost.then(|| DEPLOYMENT_STRATEGY.to_owned())
     }
 
@@ -275,7 +275,7 @@ fn aliases(template: &str, update: &str, pods: &[&CachedPod]) -> Vec<String> {
     words.into_iter().collect()
 }
 
-/// The user's own bounds, whether they stand there or are put aside.
+/// The user's own bounds, whether they stand there or are saved.
 pub(super) fn own_bounds(live: &Value) -> Rolling {
     let own = saved(live).as_ref().and_then(bounds).or_else(|| rolling(&live["spec"]));
     own.unwrap_or_default()
@@ -298,13 +298,13 @@ pub fn extra_status_patch(ExtraStatus { ready, expected }: ExtraStatus) -> Value
 }
 
 /// Beside a strategy of the user's own, the annotation is that of an earlier release.
-fn is_put_aside(live: &Value) -> bool {
+fn is_strategy_saved(live: &Value) -> bool {
     recreates(live) && annotated(live, &[DEPLOYMENT_STRATEGY])
 }
 
-/// The strategy that was put aside.
+/// The strategy that was saved.
 fn saved(live: &Value) -> Option<Value> {
-    let saved = annotation(live, DEPLOYMENT_STRATEGY).filter(|_| is_put_aside(live))?;
+    let saved = annotation(live, DEPLOYMENT_STRATEGY).filter(|_| is_strategy_saved(live))?;
     serde_json::from_str(saved).ok().filter(Value::is_object)
 }
 
@@ -344,7 +344,7 @@ fn asked_bounds(object: &Value) -> &Value {
 /// The kept strategy with these bounds; `None` where it has them. One that cannot be read is mended by it.
 fn with_rolling(kept: &str, rolling: &Value) -> Option<String> {
     let strategy = serde_json::from_str(kept).ok().filter(Value::is_object);
-    let mut strategy = strategy.unwrap_or_else(put_aside);
+    let mut strategy = strategy.unwrap_or_else(saved_defaults);
     if !rolling.is_object() || strategy["rollingUpdate"] == *rolling {
         return None;
     }
@@ -352,7 +352,7 @@ fn with_rolling(kept: &str, rolling: &Value) -> Option<String> {
     Some(strategy.to_string())
 }
 
-/// What is put aside, but for the bounds.
-fn put_aside() -> Value {
+/// What is saved, but for the bounds.
+fn saved_defaults() -> Value {
     json!({"rollingStyle": "Partition", "paused": false, "partition": 0})
 }

@@ -45,7 +45,7 @@ pub fn abort(
     template: &Value,
     rejection: Option<&Rejection>,
 ) -> Result<Value, serde_json::Error> {
-    let mut patch = unaided(kind, object)?;
+    let mut patch = patch_from_workload(kind, object)?;
     let version = object["metadata"]["resourceVersion"].clone();
     patch["metadata"]["annotations"][ABORTED] = version.clone();
     patch["metadata"]["resourceVersion"] = version;
@@ -62,14 +62,14 @@ pub fn abort(
 /// `object` as it would be once it is handed back.
 pub fn lifted(kind: Kind, object: &Value) -> Value {
     let mut lifted = object.clone();
-    if let Ok(patch) = unaided(kind, object) {
+    if let Ok(patch) = patch_from_workload(kind, object) {
         json_patch::merge(&mut lifted, &patch);
     }
     lifted
 }
 
 /// The patch of a hand-back, from the workload alone.
-fn unaided(kind: Kind, object: &Value) -> Result<Value, serde_json::Error> {
+fn patch_from_workload(kind: Kind, object: &Value) -> Result<Value, serde_json::Error> {
     let seen = CachedWorkload::deserialize(object)?;
     // The strategy is saved on the workload itself, so nothing that it owns is needed.
     let (pods, sets, revisions) = Default::default();

@@ -70,7 +70,7 @@ impl Patcher for ByPartition {
         } else if lowered() || !self.rolls(new) {
             draft.set(&self.path("partition"), held);
         }
-        if self.is_put_aside(new) && !self.paused(old) {
+        if self.is_pause_saved(new) && !self.paused(old) {
             draft.set(&self.path("paused"), json!(false));
         }
         if let Some(asked) = self.asked(old, new, keep.restart) {
@@ -96,7 +96,7 @@ impl Patcher for ByPartition {
             _ if self.partition(live) > 0 => draft.set(&self.path("partition"), json!(0)),
             _ => {}
         }
-        if self.is_put_aside(live) || (take.keep.is_some() && self.paused(live)) {
+        if self.is_pause_saved(live) || (take.keep.is_some() && self.paused(live)) {
             draft.set(&self.path("paused"), json!(false));
         }
         draft.patch()
@@ -143,7 +143,7 @@ impl Patcher for ByPartition {
         match strategy {
             Strategy::RollingUpdate { partition } => {
                 draft.set(&["spec", "updateStrategy", "type"], self.rolling_type_of(live));
-                if self.is_put_aside(live) {
+                if self.is_pause_saved(live) {
                     draft.set(&self.path("paused"), json!(false));
                 }
                 self.close(&mut draft, self.written(live, partition, percent));
@@ -353,12 +353,12 @@ impl ByPartition {
     /// Whether the user has paused the workload itself in mid-release.
     pub(crate) fn stopped(&self, object: &Value) -> bool {
         let held = annotation(object, HELD_PARTITION).is_some();
-        held && self.paused(object) && !self.is_put_aside(object)
+        held && self.paused(object) && !self.is_pause_saved(object)
     }
 
     /// Whether the pause dates from before the release. Then it belongs to the saved strategy, and applying
     /// the manifest again must not stop the release.
-    fn is_put_aside(&self, object: &Value) -> bool {
+    fn is_pause_saved(&self, object: &Value) -> bool {
         let before = |saved: Value| self.bounds(&saved)["paused"] == true;
         self.paused(object) && self.noted(object).is_some_and(before)
     }

@@ -48,7 +48,7 @@ impl Reader for StatefulSets {
     }
 }
 
-/// The user's own strategy, where it was put aside.
+/// The user's own strategy, where it was saved.
 #[cfg(test)]
 pub(super) fn own(live: &Value) -> Option<engine::world::Strategy> {
     PATCHER.own(live)

@@ -127,7 +127,7 @@ impl Reader for MinReady {
     }
 
     fn before(&self, sets: &[&CachedReplicaSet], old: &Value, new: &Value) -> OwnedReplicaSets {
-        let misjudged = superseded::is_misjudged(sets, old, new);
+        let misjudged = superseded::would_remove_ready_pods(sets, old, new);
         OwnedReplicaSets { misjudged, ..DEFAULT.reader.before(sets, old, new) }
     }
 }

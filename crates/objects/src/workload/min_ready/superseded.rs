@@ -29,7 +29,11 @@ pub fn raised_min_ready() -> Value {
 
 /// Whether the Deployment controller would answer the update from `old` to `new` by removing ready Pods while
 /// broken ones stay. It is faster than the operator, so such an update has to pause the Deployment.
-pub(super) fn is_misjudged(sets: &[&CachedReplicaSet], old: &Value, new: &Value) -> bool {
+pub(super) fn would_remove_ready_pods(
+    sets: &[&CachedReplicaSet],
+    old: &Value,
+    new: &Value,
+) -> bool {
     let [before, after] = [old, new].map(|object| fingerprint(&object["spec"]["template"]));
     // A ReplicaSet that the cache lacks is the youngest, and has no ready Pod.
     let unseen = sets.iter().all(|set| set.template != before);
