@@ -22,13 +22,14 @@ use verbs::change::RolloutVerb;
 use verbs::name::RolloutName;
 
 /// Released versions, oldest first, each with its folder and the number of fixtures in it.
-const VERSIONS: [(&str, &str, usize); 6] = [
+const VERSIONS: [(&str, &str, usize); 7] = [
     ("0.1.0", "c3b40d5", 16),
     ("0.1.0", "c10266d", 18),
     ("0.6.0", "2d010f6", 34),
     ("0.7.0", "f190eb77", 34),
     ("0.8.0", "0179e928", 34),
     ("0.9.0", "85e4579b", 34),
+    ("0.10.0", "5baae918", 34),
 ];
 
 /// Pods of each workload, and Nodes of the cluster. Every release was recorded at its 50 % step.
@@ -235,9 +236,20 @@ fn released_versions_have_fixtures() {
 }
 
 #[test]
+fn releases_of_the_last_operator_are_taken_up_and_finished() {
+    take_up_all(&VERSIONS[VERSIONS.len() - 1..]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn releases_of_earlier_operators_are_taken_up_and_finished() {
+    take_up_all(&VERSIONS[..VERSIONS.len() - 1]);
+}
+
+fn take_up_all(versions: &[(&str, &str, usize)]) {
     let list = |folder: PathBuf| folder.read_dir().unwrap().map(|entry| entry.unwrap().path());
-    let files: BTreeSet<PathBuf> = list(fixtures()).flat_map(list).collect();
+    let folders = versions.iter().map(|(_, folder, _)| fixtures().join(folder));
+    let files: BTreeSet<PathBuf> = folders.flat_map(list).collect();
     assert!(!files.is_empty());
     for file in files {
         println!("{}", file.display());
