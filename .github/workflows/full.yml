@@ -17,7 +17,7 @@ defaults:
 jobs:
   debian:
     runs-on: ubuntu-24.04
-    timeout-minutes: 150
+    timeout-minutes: 240
     # .ci/tools takes Chromium, PostgreSQL and Prometheus from Debian.
     container:
       image: rust:1-bookworm
@@ -39,7 +39,9 @@ jobs:
       - uses: Swatinem/rust-cache@v2
       - run: cargo xtask test
       # The node of tests/node needs cgroup v1, which hosted runners lack. The next job uses kind.
-      - run: .ci/run --extended --skip node
+      - run: .ci/run --extended --skip node --skip real
+      # Every scenario on a real control plane, and the remaining seeds and crashes.
+      - run: .ci/run --all --only real --only "very slow"
 
   kind:
     runs-on: ubuntu-24.04

@@ -15,7 +15,6 @@ const FIRST_TIER: &[Stage] = &[
     Stage::new("floors", |_| floors::check()),
     Stage::new("build", |run| run.ignored().map(drop)),
     Stage::new("tests in virtual time", suite::virtual_time).in_background(),
-    Stage::new("doc tests", suite::docs),
     Stage::new("tests in real time", suite::real_time),
 ];
 
@@ -26,13 +25,14 @@ const SECOND_TIER: &[Stage] = &[
     Stage::new("manual", manual::stage),
     Stage::new("dependencies", lint::dependencies),
     Stage::new("build control plane", |run| run.control_plane().map(drop)).in_background(),
-    Stage::new("clippy", lint::clippy),
     Stage::new("list tests", |run| run.ignored().map(drop)),
+    Stage::new("doc tests", suite::docs),
+    Stage::new("clippy", lint::clippy).in_background(),
     Stage::new("slow", suite::slow).in_background(),
     // Waits for the control plane's build, which would slow down the tests that have real deadlines.
     Stage::new("go", go_stages::own_tests),
     Stage::new("facts", go_stages::facts).in_background(),
-    Stage::new("programs", suite::programs),
+    Stage::new("programs", suite::programs).in_background(),
     Stage::new("faults", suite::faults),
     Stage::new("packaging", suite::packaging),
     Stage::new("traffic", suite::traffic),
@@ -89,7 +89,7 @@ impl<'a> Choice<'a> {
         Ok(choice)
     }
 
-    /// Whether a stage is asked for expressly, so that it runs even if nothing has changed.
+    /// Whether a stage is asked for expressly, so that it runs whole, even if nothing has changed.
     fn forces(&self, stage: &str) -> bool {
         self.runs(stage) && (self.all || !self.only.is_empty())
     }
@@ -113,6 +113,7 @@ pub(crate) fn run(flags: &[&str]) -> anyhow::Result<ExitCode> {
     run.all = choice.all;
     run.all_faults = choice.all_faults;
     run.force_differential = choice.forces("differential");
+    run.all_scenarios = choice.forces("real");
     run.digest = differential::digest(workspace::root()).context("sources of the test clusters")?;
 
     let started = clock::now();

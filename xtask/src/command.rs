@@ -1,7 +1,7 @@
 //! Runs commands under a guard and prints their progress.
 
 use crate::clock::now;
-use crate::guard::Guarded;
+use crate::guard::{self, Guarded};
 use crate::tally::Tally;
 use crate::workspace::cargo;
 use anyhow::{Context, ensure};
@@ -59,12 +59,14 @@ pub(crate) fn progress(since: Instant, line: &str) {
 pub(crate) fn compile(subcommand: &str) -> Command {
     let mut command = cargo();
     command.args([subcommand, "--profile", "sim"]);
-    // rustc's allocator is faster with huge pages.
-    #[cfg(target_os = "linux")]
-    command.env("MALLOC_CONF", "thp:always,metadata_thp:always");
     #[cfg(unix)]
     command.env("RUSTC_WORKSPACE_WRAPPER", crate::workspace::root().join("xtask/rustc-wrapper.sh"));
     command
+}
+
+/// At the lowest priority, a command gets the CPU time that the other stages leave.
+pub(crate) fn nice(command: &Command) -> Command {
+    guard::wrap("nice", &["-n", "19"], command)
 }
 
 /// Runs a command to its end.

@@ -13,8 +13,13 @@ use anyhow::{Context, bail};
 use std::io;
 use std::path::{Path, PathBuf};
 
-const SOURCES: [&str; 4] =
-    ["crates/simcluster", "tests/controlplane", "tests/differential", "tests/kruise"];
+const SOURCES: [&str; 5] = [
+    "crates/simcluster",
+    "tests/controlplane",
+    "tests/differential",
+    "tests/kruise",
+    "tests/support",
+];
 const RECORD: &str = "xtask/differential.digest";
 
 /// Prefixes of variables that narrow the stage or give it another cluster. Such a run is not recorded.

@@ -13,7 +13,7 @@ pub(crate) fn format(_: &Run) -> anyhow::Result<()> {
 /// The stage 'clippy'.
 pub(crate) fn clippy(_: &Run) -> anyhow::Result<()> {
     let arguments = ["--workspace", "--all-targets", "--locked", "--", "--deny", "warnings"];
-    check(command::compile("clippy").args(arguments))
+    check(&mut command::nice(command::compile("clippy").args(arguments)))
 }
 
 /// The stage 'shellcheck'.

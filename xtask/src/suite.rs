@@ -29,7 +29,11 @@ const SOME_FAULTS: &str = "killed,cut";
 /// The stage 'tests in real time'.
 pub(crate) fn real_time(run: &Run) -> anyhow::Result<()> {
     let mut tests = run.binaries()?.tests.iter().filter(|test| !in_virtual_time(test));
-    tests.try_for_each(|test| report(test, || run.test(&mut test.command(), Output::Captured)))
+    // They mostly wait.
+    let threads = format!("--test-threads={}", std::thread::available_parallelism()?.get().max(6));
+    tests.try_for_each(|test| {
+        report(test, || run.test(test.command().arg(&threads), Output::Captured))
+    })
 }
 
 /// The stage 'tests in virtual time'.
@@ -73,11 +77,8 @@ fn in_virtual_time(test: &TestBinary) -> bool {
     VIRTUAL_TIME.iter().any(|package| test.source.starts_with(package))
 }
 
-/// At the lowest priority, a test gets the CPU time that the other stages leave.
 fn nice(test: &TestBinary) -> Command {
-    let mut nice = guard::wrap("nice", &["-n", "19"], &test.command());
-    nice.env_remove(REAL_CLUSTER);
-    nice
+    command::nice(test.command().env_remove(REAL_CLUSTER))
 }
 
 /// Calls `tests`, and prints how many of them passed.

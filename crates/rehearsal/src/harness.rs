@@ -1,7 +1,7 @@
 //! An embedded cluster in virtual time, with the operator on it.
 
 use std::future::Future;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use axum::Router;
@@ -65,10 +65,12 @@ impl Harness {
     }
 
     async fn install(&self) {
+        // Deriving the schemas takes longer than a short release.
+        static CRDS: LazyLock<Vec<Value>> =
+            LazyLock::new(|| resources::crds().iter().map(|crd| json!(crd)).collect());
         let client = self.client();
-        for crd in resources::crds() {
-            let crd = serde_json::to_value(&crd).expect("a CRD is JSON");
-            send(&client, "POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", &crd)
+        for crd in &*CRDS {
+            send(&client, "POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", crd)
                 .await
                 .expect("the embedded cluster takes our resources");
         }

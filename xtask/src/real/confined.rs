@@ -47,7 +47,7 @@ pub(super) fn run(paths: &Paths, scenarios: &Path, plane: &Plane) -> anyhow::Res
     let settings = [
         ("SLUICE_SCENARIOS_NAMESPACES", all.join(",")),
         ("SLUICE_SCENARIOS_ONLY", SCENARIOS.join(",")),
-        ("SLUICE_SCENARIOS_SAMPLE", false.to_string()),
+        (super::SAMPLE, false.to_string()),
     ];
     let settings = settings.each_ref().map(|(name, value)| (*name, value.as_str()));
     let outcome = suite(scenarios, plane, &settings);

@@ -25,6 +25,9 @@ use support::process::tail;
 const SETTINGS: [(&str, &str); 2] =
     [("SLUICE_SCENARIOS_AT_ONCE", "32"), ("SLUICE_SCENARIOS_PATIENCE", "4")];
 
+/// Makes the scenario runner pick one scenario of each theme.
+const SAMPLE: &str = "SLUICE_SCENARIOS_SAMPLE";
+
 /// The hidden task that runs the stage.
 pub(crate) const TASK: &str = "on-a-real-control-plane";
 
@@ -46,6 +49,9 @@ pub(crate) fn oldest(run: &Run) -> anyhow::Result<()> {
 fn on_release(run: &Run, name: &str, assets: Option<OsString>) -> anyhow::Result<()> {
     let mut task = Command::new(guard::this_program()?);
     task.envs(assets.map(|directory| ("KUBEBUILDER_ASSETS", directory)));
+    if !run.all && !run.all_scenarios {
+        task.env(SAMPLE, "true");
+    }
     let [scenarios] = &run.select(Group::Real)?[..] else { bail!("the scenarios are one binary") };
     crate::suite::on_control_plane(run, name, task, |task, directory| {
         task.arg(TASK).arg(run.control_plane()?).arg(directory).arg(&run.binaries()?.sluice);

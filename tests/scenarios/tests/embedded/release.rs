@@ -259,19 +259,19 @@ fn a_daemonset_survives_a_crash_at_any_write() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "very slow"]
 fn a_cloneset_survives_a_crash_at_any_write() {
     survives(CLONESETS);
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "very slow"]
 fn an_advanced_statefulset_survives_a_crash_at_any_write() {
     survives(ADVANCED_SETS);
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "very slow"]
 fn an_advanced_daemonset_survives_a_crash_at_any_write() {
     survives(ADVANCED_DAEMONSETS);
 }

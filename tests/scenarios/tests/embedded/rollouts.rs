@@ -440,7 +440,7 @@ fn a_rollout_survives_a_crash_after_any_write() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "very slow"]
 fn rollouts_of_other_kinds_survive_a_crash_at_any_write() {
     for kind in kinds::all().filter(|kind| *kind != DEPLOYMENTS) {
         let (writes, calm) = calm(kind);

@@ -24,11 +24,21 @@ const NAMESPACE: &str = "scenario";
 fn run(name: &str) {
     let found = all().into_iter().find(|scenario| scenario.name == name);
     let scenario = found.expect("the registry made this test");
-    for admission in scenario.webhook_modes() {
-        if let Err(failure) = in_virtual_time(on_a_cluster(scenario, *admission)) {
-            let mode = if *admission { "with" } else { "without" };
-            panic!("{name}, {mode} an admission webhook: {}", failure.words());
-        }
+    play(scenario, scenario.webhook_modes().contains(&true));
+}
+
+#[test]
+#[ignore = "slow"]
+fn scenarios_that_need_no_webhook_also_pass_without_one() {
+    for scenario in all().into_iter().filter(|it| it.webhook_modes().len() > 1) {
+        play(scenario, false);
+    }
+}
+
+fn play(scenario: Scenario, admission: bool) {
+    if let Err(failure) = in_virtual_time(on_a_cluster(scenario, admission)) {
+        let mode = if admission { "with" } else { "without" };
+        panic!("{}, {mode} an admission webhook: {}", scenario.name, failure.words());
     }
 }
 

@@ -34,7 +34,7 @@ macro_rules! shards {
 shards! {
     seeds_0_to_7: check(0..8, &NATIVE);
     #[ignore = "slow"] seeds_8_to_39: check(8..40, &NATIVE);
-    #[ignore = "slow"] seeds_40_to_79: check(40..80, &NATIVE);
+    #[ignore = "very slow"] seeds_40_to_79: check(40..80, &NATIVE);
     #[ignore = "very slow"] seeds_80_to_119: check(80..120, &NATIVE);
     #[ignore = "very slow"] seeds_120_to_159: check(120..160, &NATIVE);
     #[ignore = "very slow"] seeds_160_to_199: check(160..200, &NATIVE);
@@ -140,13 +140,13 @@ fn a_crash_at_any_write_loses_nothing_of_a_cloneset() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "very slow"]
 fn a_crash_at_any_write_loses_nothing_of_an_advanced_statefulset() {
     check_crashes(&short("AdvancedStatefulSet"));
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "very slow"]
 fn a_crash_at_any_write_loses_nothing_of_an_advanced_daemonset() {
     check_crashes(&short("AdvancedDaemonSet"));
 }

@@ -20,7 +20,8 @@ use tokio::task::JoinHandle;
 pub(crate) use cluster::{Interference, TestCluster, is_review, is_write};
 pub(crate) use database::{TestDatabase, on_both_databases};
 
-const PATIENCE: Duration = Duration::from_secs(120);
+pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
+pub(crate) const POLL: Duration = Duration::from_millis(50);
 
 pub(crate) struct Rig {
     pub releases: Releases,
@@ -236,6 +237,6 @@ pub(crate) fn edited(request: LaunchRequest, from: &str, to: &str) -> LaunchRequ
 
 pub(crate) async fn eventually<T>(what: &str, mut check: impl AsyncFnMut() -> Option<T>) -> T {
     let attempt = async || check().await.ok_or(());
-    let value = tokio_clock::poll(PATIENCE, Duration::from_millis(50), attempt);
+    let value = tokio_clock::poll(PATIENCE, POLL, attempt);
     value.await.unwrap_or_else(|()| panic!("timed out waiting for {what}"))
 }

@@ -16,7 +16,10 @@ use tokio::time::timeout;
 use super::openapi::{operations, sample};
 use super::{PATIENCE, TestApi, URL, secret};
 
-const GENERATED_ROLES: usize = 6;
+/// Each one calls every route.
+fn generated_roles() -> usize {
+    if std::env::var_os("SLUICE_TEST_ALL").is_some() { 6 } else { 2 }
+}
 const SERVICES: [&str; 3] = ["web", "web-api", "ledger"];
 /// The settings lack the last two. For `web` they name the workloads of others.
 const STAGES: [&str; 4] = ["dev", "prod", "gateway", "api-prod"];
@@ -337,7 +340,7 @@ async fn a_limited_role_reads_and_changes_nothing_outside_itself() {
 
     let mut runner = TestRunner::deterministic();
     let web = |role| vec![RoleGrant { services: Some(vec!["web".into()]), ..RoleGrant::new(role) }];
-    let generated = (0..GENERATED_ROLES).map(|_| sample(&mut runner, limited_roles()));
+    let generated = (0..generated_roles()).map(|_| sample(&mut runner, limited_roles()));
     let all_roles = [AccessRole::View, AccessRole::Release].map(web).into_iter().chain(generated);
     let mut accepted = BTreeSet::new();
     for (round, roles) in all_roles.enumerate() {

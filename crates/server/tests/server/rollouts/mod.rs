@@ -20,10 +20,11 @@ use release::{ErrorCode, Refusal};
 use serde_json::{Value, json};
 use server::{Rollouts, WatchedCluster};
 use simulation::send;
+use support::tokio_clock;
 use verbs::commands::Commands;
 use view::{Activity, RolloutAction};
 
-use crate::harness::{TestCluster, caller, eventually};
+use crate::harness::{PATIENCE, POLL, TestCluster, caller, eventually};
 
 pub(crate) use permissions::grant_reading;
 
@@ -130,7 +131,7 @@ impl<'a> App<'a> {
     /// Waits until both the list and the detail have this activity and version.
     async fn until(self, rollouts: &Rollouts, activity: Activity, version: &str) -> RolloutDetail {
         let is_there = |row: &RolloutRow| row.activity == activity && row.version == version;
-        eventually(&format!("{} to be {activity} at {version}", self.name), async || {
+        let attempt = async || {
             rows(rollouts).iter().find(|it| it.key == self.key() && is_there(it))?;
             let detail = rollouts.detail(&caller(), &self.key()).await.ok()?;
             // Until the operator sees a template, the status is that of the one before.
@@ -138,8 +139,13 @@ impl<'a> App<'a> {
                 || detail.row.release.is_some()
                 || actions(&detail).contains(&"approve");
             (is_seen && is_there(&detail.row)).then_some(detail)
-        })
-        .await
+        };
+        let found = tokio_clock::poll(PATIENCE, POLL, async || attempt().await.ok_or(())).await;
+        let Ok(detail) = found else {
+            let status = self.rollout().await["status"].take();
+            panic!("{} is not {activity} at {version}: {:?}\n{status}", self.name, rows(rollouts));
+        };
+        detail
     }
 
     async fn press(
