@@ -36,6 +36,8 @@ pub async fn of_rollout(session: &Session, facts: &RolloutFacts) -> Vec<Warning>
     all.extend(
         unheld_release(session, facts).await.map(|it| Warning::new("NodeSelectionChanged", it)),
     );
+    let unrouted = view::traffic::unrouted_blue_green(&facts.rollout);
+    all.extend(unrouted.map(|it| Warning::new("UnapprovedPodsServe", it.to_owned())));
     all
 }
 

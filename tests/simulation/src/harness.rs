@@ -141,6 +141,11 @@ impl Operator {
         let _ = self.task.await;
     }
 
+    /// The same without waiting, for an operator whose owner lives on.
+    pub fn abort(&self) {
+        self.task.abort();
+    }
+
     /// Asks it to stop, and waits until it has.
     pub async fn stop(self) -> Result<(), LeaseLost> {
         self.stop.notify_one();

@@ -78,7 +78,7 @@ pub fn may_be_pinned(caches: &Caches, service: &Key) -> bool {
     let pins = |seen: &Resource<Rollout>| {
         let traffic = seen.object.as_ref().ok().and_then(|it| it.status.as_ref()?.traffic.as_ref());
         let traffic = traffic.map(TrafficStatus::from);
-        traffic.is_some_and(|it| it.targets.service == service.name && it.routing.pin.is_some())
+        traffic.is_some_and(|it| it.pins(&service.name))
     };
     !stores.rollouts.listed() || stores.rollouts.in_namespace(&service.namespace).any(pins)
 }
@@ -322,7 +322,7 @@ mod tests {
     #[test]
     fn a_rollout_that_cannot_release_says_why() {
         let mut canary = rollout("web", 1, "Healthy", false);
-        canary["spec"]["strategy"]["canary"]["trafficRoutingRef"] = json!("shared");
+        canary["spec"]["strategy"]["canary"]["trafficRoutingRef"] = json!("other/shared");
         let leader = around(&caches(&[canary.clone()], &[], &[]), &json!({})).0.unwrap();
         assert!(leader.obstacle.unwrap().contains("trafficRoutingRef"));
         canary["spec"]["strategy"] = json!({"canary": {

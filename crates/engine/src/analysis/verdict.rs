@@ -57,7 +57,19 @@ impl<'a> Judge<'a> {
                 format!("{} That counts once the step's Pods have warmed up.", result.message);
             return Some(CheckResult::of(check, Verdict::Watching, Reason::Collecting, message));
         }
-        Skip::for_silence(check, self.step).map(|why| CheckResult::skipped(check, self.step, why))
+        if let Some(why) = Skip::for_silence(check, self.step) {
+            return Some(CheckResult::skipped(check, self.step, why));
+        }
+        // The host may be a proxy or a test runner that calls the canary Service.
+        let is_unrouted = self.step.routing() == Some(super::Routing::Even);
+        (is_unrouted && check.steps.is_empty()).then(|| {
+            let message = format!(
+                "{} This step has no canary route; if the URL needs one, list the routed steps in the \
+                 check's `steps`.",
+                result.message
+            );
+            CheckResult { message, ..result.clone() }
+        })
     }
 
     /// The times at which an updated Pod has a sample, or a check has collected its window.

@@ -1,6 +1,6 @@
 //! Ends a routing. A rule returns `None` once its part is in effect.
 
-use super::{CanaryPods, Routes, Routing, RoutingWait, Split, StablePods, can_carry_all};
+use super::{CanaryPods, Network, Routes, Routing, RoutingWait, Split, StablePods, can_carry_all};
 use crate::reason::Reason;
 
 /// The largest share that always returns at once. It adds a third to the load of the stable Pods.
@@ -57,6 +57,12 @@ impl Routes<'_> {
         self.apply(|routing| routing.pin = None).or_else(|| self.remove_canary())
     }
 
+    /// Like [`restore`](Self::restore), but keeps the canary Service.
+    pub(crate) fn stop_splitting(&mut self) -> Option<RoutingWait> {
+        self.apply(|routing| routing.pin = None)
+            .or_else(|| self.apply(|routing| routing.split = None))
+    }
+
     /// Restores the routes, and then removes the canary Service.
     pub(crate) fn remove_canary(&mut self) -> Option<RoutingWait> {
         self.apply(|routing| routing.split = None)
@@ -69,10 +75,15 @@ impl Routes<'_> {
         let is_refused =
             network.problem.as_ref().is_some_and(|it| it.reason == Reason::CannotRoute);
         if is_refused && !network.in_sync {
+            // Another entry's canary Service must outlast the routes that name it.
+            let is_in_use =
+                network.each().any(|it| it.found.canary.is_some() && it.found.split.is_some());
             self.set(|routing| {
                 routing.split = None;
-                routing.pin = routing.pin.take().and(network.found.pin.clone());
-                routing.canary = routing.canary.take().and(network.found.canary.clone());
+                for Network { found, .. } in network.each().filter(|it| !it.in_sync) {
+                    routing.pin = routing.pin.take().and(found.pin.clone());
+                    routing.canary.take_if(|_| found.canary.is_none() && !is_in_use);
+                }
             });
         } else if is_overdue && network.unconfirmed.is_some() {
             self.set(|routing| routing.split = None);

@@ -32,6 +32,8 @@ fn every_style_with_traffic_routing_shows_its_shares_and_ends_with_new_pods_alon
         include_str!("../../../../examples/traffic-gateway.yaml"),
         include_str!("../../../../examples/traffic-canary.yaml"),
         include_str!("../../../../examples/traffic-blue-green.yaml"),
+        include_str!("../../../../examples/traffic-preview.yaml"),
+        include_str!("../../../../examples/traffic-istio.yaml"),
     ] {
         let mut objects = resources::parse(example).unwrap();
         objects.reverse();
@@ -41,6 +43,17 @@ fn every_style_with_traffic_routing_shows_its_shares_and_ends_with_new_pods_alon
         assert!(report.timeline.iter().any(|it| it.traffic > Some(0)), "{:#?}", report.timeline);
         assert_eq!(report.timeline.last().unwrap().traffic, None);
     }
+}
+
+#[test]
+fn a_rollout_is_played_with_its_traffic_routing_and_blocked_without_it() {
+    let mut objects = resources::parse(include_str!("../../../../examples/traffic-shared.yaml")).unwrap();
+    objects.retain(|it| it["kind"] != "Rollout" || it["metadata"]["name"] == "cart");
+    let report = play(&objects, exact());
+    assert_eq!((report.outcome, report.end.old_ready), (Outcome::Finishes, 0), "{report:#?}");
+    objects.retain(|it| it["kind"] != "TrafficRouting");
+    let report = format!("{:?}", play(&objects, exact()));
+    assert!(report.contains("TrafficRouting testers does not exist"), "{report}");
 }
 
 #[test]

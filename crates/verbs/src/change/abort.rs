@@ -44,7 +44,7 @@ pub(super) async fn decide(
             prepare(session, found, &facts, operator_down).await?;
             Ok(edit)
         }
-        Front::BatchRelease => unsupported(found),
+        Front::BatchRelease | Front::TrafficRouting => unsupported(found),
     }
 }
 
@@ -56,6 +56,7 @@ pub(super) async fn prepare(
     operator_down: bool,
 ) -> Result<(), VerbError> {
     if let Some(workload) = facts.workload.as_ref().filter(|_| operator_down) {
+        super::shared_routing::leave(session, found, &facts.rollout).await?;
         traffic::withdraw(session, found, facts).await?;
         // An abort must not fail because its user may not patch ReplicaSets.
         let lowering = lower_superseded(session, workload);
@@ -70,7 +71,7 @@ pub(super) async fn finish(session: &Session, found: &FoundRollout, operator_dow
         return String::new();
     }
     let message = super::canary::remove(session, found).await;
-    traffic::clean_up(session, found).await;
+    let message = message + &traffic::clean_up(session, found).await;
     message + &free_autoscalers(session, found).await
 }
 

@@ -83,7 +83,7 @@ impl Env {
     }
 
     /// Sets the Ready condition of a running Pod, as a sick or recovered application would.
-    pub(crate) async fn make_ready(&self, name: &str, ready: bool) -> Outcome {
+    pub async fn make_ready(&self, name: &str, ready: bool) -> Outcome {
         // Without a reason it would look like the mark of a dead Node.
         let (status, reason) = if ready { ("True", "") } else { ("False", "ProbeFailed") };
         let condition = json!({"type": "Ready", "status": status, "reason": reason});

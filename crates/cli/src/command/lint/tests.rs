@@ -201,12 +201,27 @@ spec:
     check(older, &["1 rollout checked: 0 errors, 0 warnings"]);
     check(&older.replace("partition", "canary"), &["1 rollout checked: 0 errors, 0 warnings"]);
     let shared = older.replace("rolling-style: partition", "trafficrouting: shared");
-    check(&shared, &["a.yaml:3:", "error", "TrafficRouting is not supported"]);
+    check(&shared, &["1 rollout checked: 0 errors, 0 warnings"]);
     check(
         "apiVersion: rollouts.kruise.io/v1beta1\nkind: BatchRelease\nmetadata: {name: a}\nspec:\n  \
          releasePlan: {batches: []}\n",
         &["a.yaml:5:17: error: spec.releasePlan.batches", "at least one batch"],
     );
+}
+
+#[test]
+fn a_traffic_routing_is_checked_against_its_routes_and_rollouts() {
+    let example = include_str!("../../../../../examples/traffic-shared.yaml");
+    check(example, &["2 rollouts and 1 TrafficRouting checked: 0 errors, 0 warnings"]);
+    let own = "trafficRoutings: [{service: cart, gateway: {httpRouteName: shop}}]";
+    for (right, wrong, says) in [
+        ("Ref: testers", "Ref: tester", "TrafficRouting \"tester\" is not in the files"),
+        ("{name: cart, port", "{name: basket, port", "spec.objectRef[1]: HTTPRoute shop"),
+        ("trafficRoutingRef: testers", own, "error: spec.objectRef[1].service: is also in"),
+        ("v1alpha1", "v1beta1", "a TrafficRouting is of rollouts.kruise.io/v1alpha1"),
+    ] {
+        check(&example.replace(right, wrong), &[says]);
+    }
 }
 
 #[test]
@@ -294,6 +309,27 @@ fn steps_that_only_move_traffic_are_fine_but_a_split_needs_old_pods() {
 }
 
 #[test]
+fn services_alone_take_only_what_a_selector_can_say() {
+    let example = include_str!("../../../../../examples/traffic-preview.yaml");
+    check(example, &["0 errors, 0 warnings"]);
+    let entry = "      - service: billing\n        previewService: billing-preview\n";
+    let preview = "billing-preview\nspec:\n  selector:\n";
+    for (from, to, words) in [
+        ("traffic: 0%", "traffic: 20%", "its selector cannot give the new Pods 20%"),
+        ("traffic: 0%", "matches: [{headers: [{name: a, value: b}]}]", "can neither match"),
+        ("blueGreen:", "canary:\n      enableExtraWorkloadForCanary: true", "0 errors"),
+        ("blueGreen:", "canary:", "\"0%\" needs blueGreen"),
+        (preview, &format!("{preview}    a: b\n"), "Service billing-preview selects no Pod"),
+        (&format!("      trafficRoutings:\n{entry}"), "", "live requests before they are approved"),
+    ] {
+        check(&example.replace(from, to), &[words]);
+    }
+    let beside = format!("      - {{service: edge, ingress: {{name: edge}}}}\n{entry}");
+    let beside = example.replace(entry, &beside).replace("traffic: 0%", "traffic: 5%");
+    check(&beside, &["error: spec.strategy.blueGreen.steps[0]: Service billing has no route"]);
+}
+
+#[test]
 fn the_service_and_routes_in_the_files_must_carry_the_traffic() {
     let gateway = include_str!("../../../../../examples/traffic-gateway.yaml");
     let ingress = include_str!("../../../../../examples/traffic-canary.yaml");
@@ -332,7 +368,7 @@ fn what_the_operator_looks_up_is_found_in_the_files() {
     let other = "kind: StatefulSet, spec: {template: {metadata: {labels: {app: shop}}}}";
     for (example, version, name, rest, words) in [
         (ingress, "networking.k8s.io/v1", "nginx", class, "which ignores the canary annotations"),
-        (ingress, "v1", "kruise-rollout-configuration", scripts, "Sluice does not run"),
+        (ingress, "v1", "kruise-rollout-configuration", scripts, "fails at line 1"),
         (ingress, "policy/v1", "all", budget, "counts the old and new Pods"),
         (gateway, "gateway.networking.k8s.io/v1", "tls", policy, "but not shop-canary"),
         (gateway, "apps/v1", "spot", other, "also selects the Pods of StatefulSet spot"),

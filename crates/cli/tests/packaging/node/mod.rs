@@ -1,8 +1,9 @@
-//! The chart with real containers: two releases and two upgrades of the operator, under load.
+//! The chart with real containers: three workloads' releases and two upgrades of the operator, under load.
 
 mod launch;
 mod leader;
 mod load;
+mod preview;
 
 use crate::shell::Shell;
 use leader::Leader;
@@ -62,6 +63,7 @@ fn prepare(shell: &Shell, namespace: &str) {
 
 fn install(shell: &Shell) {
     prepare(shell, NAMESPACE);
+    shell.follow("install/helm", "Traffic routing");
     // The Service may not lead to the webhook yet.
     shell.eventually(&format!("kubectl apply -f {FIXTURES}/etcd.yaml -f {FIXTURES}/web.yaml"));
     shell.run("kubectl rollout status deployment/web --timeout=3m");
@@ -109,6 +111,8 @@ fn releases_and_upgrades_of_the_operator_lose_no_write_and_fail_no_request() {
     let started = Instant::now();
     let done = |what: &str| println!("{what} ({} s)", started.elapsed().as_secs());
     install(shell);
+    let beside = shell.clone();
+    let blue_green = std::thread::spawn(move || preview::switch_under_load(&beside));
     let leader = Leader::start(shell);
     let load = Load::start(shell);
     done("the chart, etcd and web are running");
@@ -133,4 +137,6 @@ fn releases_and_upgrades_of_the_operator_lose_no_write_and_fail_no_request() {
     leader.check();
     load.check();
     done("etcd is released");
+    blue_green.join().unwrap();
+    done("shop is switched");
 }

@@ -68,8 +68,11 @@ causes! {
     NotServed { error: String } => Reason::NotServed,
         "{error}";
     Withheld => Reason::NotServed,
-        "an earlier version of Sluice did not serve {object}, and an upgrade starts no release: to let this one \
-         go on, edit the Rollout, for example its spec.changeID";
+        "an earlier version of Sluice did not serve {object}, and an upgrade starts no release and changes no \
+         route: to let it go on, edit the Rollout, for example its spec.changeID";
+    WithheldRollback => Reason::NotServed,
+        "an earlier version of Sluice did not serve {object}, and an upgrade starts no rollback: to let it go \
+         on, edit the Rollout, for example its spec.changeID";
     InvalidPlan { error: String } => Reason::InvalidPlan,
         "{error}";
     UnsupportedWorkload { error: String } => Reason::UnsupportedWorkload,
@@ -94,6 +97,8 @@ causes! {
         "waiting for the Service {service} and its routes to change, and for the grace period";
     Gateway { why: String } => Reason::Waiting,
         "{why}: check the Gateway's controller, or disable the Rollout to go on without it";
+    Shared { name: String, what: &'static str } => Reason::Waiting,
+        "waiting for TrafficRouting {name} to {what}: see its status and Events";
     CanaryPod { service: String } => Reason::Waiting,
         "no updated Pod that the Service {service} would select is ready, so none gets requests: see the \
          Pods and the Service's selector";
@@ -149,7 +154,7 @@ causes! {
     pub(super) enum Divergence about object;
     StableDown { service: String } => Reason::StableDown,
         "no Pod of the stable revision is ready, so Service {service} selects every revision; repair \
-         those Pods, roll back, or jump to a step without routing";
+         those Pods, roll back, or jump to a step without routing or with traffic: 100%";
     TooFewStablePods { service: String, ready: u32, replicas: u32 } => Reason::TooFewStablePods,
         "{ready} of {replicas} Pods are ready at the stable revision, too few to take all requests of \
          Service {service}; roll back, or jump to a step without routing";

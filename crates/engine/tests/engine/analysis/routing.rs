@@ -114,6 +114,20 @@ fn checks_of_the_canary_route_end_with_it() {
 }
 
 #[test]
+fn a_url_that_is_silent_at_an_unrouted_step_points_to_steps() {
+    for (routing, steps, points) in [
+        (Routing::Even, vec![], true),
+        (Routing::Even, vec![1], false),
+        (Routing::Weighted(0), vec![], false),
+    ] {
+        let mut case = Case::of(url("http://smoke.shop/")).updated(flat(GAP)).routed(routing);
+        case.spec.checks[0].steps = steps;
+        let result = case.answered(Answer::Unreachable("502".into()), 5);
+        assert_eq!((verdict(&result), result.message.contains("`steps`")), (UNREACHABLE, points));
+    }
+}
+
+#[test]
 fn a_check_can_name_its_steps() {
     let mut case = Case::max(1.0).updated(flat(2.0));
     case.spec.checks[0].steps = vec![1];

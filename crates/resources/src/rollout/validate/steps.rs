@@ -42,7 +42,7 @@ pub(super) fn check(view: &View<'_>, rules: ValidationOptions, out: &mut Vec<Fin
         whole(&sizes, "replicas", &list, out);
     }
     if by_weight && routed {
-        weights(steps, &list, out);
+        weights(steps, &list, style, out);
     }
     // A canary Deployment is meant to stay small.
     if let Some(Some(last)) = sizes.last().filter(|_| style != Style::Canary) {
@@ -75,11 +75,15 @@ fn new_step(step: &Value, path: &str, limit: u32, out: &mut Vec<Finding>) -> Opt
 fn share(step: &Value, path: &str, style: Style, out: &mut Vec<Finding>) {
     let (least, words) = match style {
         Style::BlueGreen => (0, "\"0%\" <= traffic <= \"100%\" in blueGreen strategy"),
-        Style::Partition | Style::Canary => (1, "\"0%\" < traffic <= \"100%\" in canary strategy"),
+        Style::Canary => (0, "\"0%\" <= traffic <= \"100%\" in canary strategy"),
+        Style::Partition => (1, "\"0%\" < traffic <= \"100%\" in canary strategy"),
     };
     let is_share = |traffic| matches!(count(traffic), Ok(IntOrPercent::Percent(share)) if (least..=100).contains(&share));
     if field(step, "traffic").is_some_and(|traffic| !is_share(traffic)) {
-        let words = format!("traffic must be percentage with {words}");
+        let mut words = format!("traffic must be percentage with {words}");
+        if step["traffic"] == "0%" {
+            words += "; \"0%\" needs blueGreen, or a Deployment with enableExtraWorkloadForCanary";
+        }
         out.push(Finding::error(format!("{path}.traffic"), words));
     }
 }
@@ -194,13 +198,15 @@ pub(super) fn order(sizes: &[Option<IntOrPercent>], key: &str, list: &str, out: 
     }
 }
 
-fn weights(steps: &[Value], list: &str, out: &mut Vec<Finding>) {
+fn weights(steps: &[Value], list: &str, style: Style, out: &mut Vec<Finding>) {
+    let least = i64::from(style != Style::Canary);
     let weight = |step: &Value| field(step, "weight").and_then(Value::as_i64);
     // A weight that sizes its step was checked as a size.
     for (index, step) in steps.iter().enumerate().filter(|(_, it)| field(it, "replicas").is_some())
     {
-        if weight(step).is_some_and(|weight| !(1..=100).contains(&weight)) {
-            out.push(Finding::error(format!("{list}[{index}].weight"), "must be from 1 to 100"));
+        if weight(step).is_some_and(|weight| !(least..=100).contains(&weight)) {
+            let words = format!("must be from {least} to 100");
+            out.push(Finding::error(format!("{list}[{index}].weight"), words));
         }
     }
     for (index, pair) in steps.windows(2).enumerate() {

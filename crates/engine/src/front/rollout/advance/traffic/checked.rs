@@ -13,7 +13,7 @@ pub(crate) fn for_checks(
     index: u32,
 ) -> Option<(Routing, bool)> {
     let recorded = check::open(cx)?.watch.traffic;
-    if !cx.routes.is_used() {
+    if !cx.routes.is_used() || plan::only_previews(cx) {
         return recorded.map(|_| (Routing::Even, true));
     }
     if cx.world.network.is_none() {

@@ -6,7 +6,7 @@ use crate::front::rollout::advance::{blue_green, change, check};
 use crate::front::rollout::{Reconcile, WorkloadSummary};
 use crate::quantity::step_size;
 use crate::reason::Reason;
-use crate::traffic::{Split, TrafficProblem, can_pin};
+use crate::traffic::{CanaryService, Split, TrafficProblem, can_pin};
 
 /// The workload and the step, while a release goes through its steps or stands still in one.
 pub(super) fn current<'a>(cx: &Reconcile<'a>) -> Option<(&'a WorkloadSummary, u32)> {
@@ -59,6 +59,17 @@ pub(super) fn waived(cx: &Reconcile<'_>) -> Option<TrafficProblem> {
 pub(super) fn wanted(cx: &Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> Option<Split> {
     planned(cx, index)
         .filter(|_| new_pods(cx, workload, index) > 0 && kept_pods(cx, workload, index) > 0)
+}
+
+/// Whether people call a canary Service themselves, so that it is of use at steps without routing too.
+pub(super) fn has_preview(cx: &Reconcile<'_>) -> bool {
+    let mut entries = cx.world.rollout.traffic.iter().flat_map(|it| &it.entries);
+    entries.any(|it| !it.has_routes() || matches!(it.canary, CanaryService::Preview(_)))
+}
+
+/// Whether that is all: no step moves any request.
+pub(super) fn only_previews(cx: &Reconcile<'_>) -> bool {
+    has_preview(cx) && (1..=cx.step_count()).all(|step| asked(cx, step).is_none())
 }
 
 /// Whether the plan's routed steps are all behind this one.

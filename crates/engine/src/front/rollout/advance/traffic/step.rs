@@ -5,7 +5,7 @@ use super::{ending, is_in_effect, problem, stable_pods, superseded, wait_for};
 use crate::front::rollout::advance::{health, release};
 use crate::front::rollout::cause::Awaited;
 use crate::front::rollout::{Flow, Reconcile, WorkloadSummary};
-use crate::traffic::{RoutingWait, Split, can_pin};
+use crate::traffic::{CanaryPods, RoutingWait, Split, can_carry_all, can_pin};
 
 /// Readies the Services for the Pods of this step; `None` if they may move.
 pub(crate) fn prepare(
@@ -21,7 +21,7 @@ pub(crate) fn prepare(
         return Some(wait_for(cx, RoutingWait::Objects));
     }
     if planned(cx, index).is_none() {
-        return level(cx, workload, index).or_else(|| ending::restore(cx));
+        return level(cx, workload, index).or_else(|| unroute(cx, workload, index));
     }
     limit(cx);
     if !allowed {
@@ -31,6 +31,22 @@ pub(crate) fn prepare(
     if usable && wanted(cx, workload, index).is_some() {
         let awaits_gate = workload.updated_pods.pods.iter().any(|pod| pod.readiness_gate.is_some());
         cx.routes.select(&workload.pod_template_hash, awaits_gate);
+    }
+    None
+}
+
+/// Gives every Pod its part of the requests. A preview Service goes on selecting only the new ones.
+fn unroute(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> Option<Flow> {
+    let works = cx.world.network.as_ref().is_none_or(|it| it.problem.is_none());
+    if !(plan::has_preview(cx) && works && new_pods(cx, workload, index) > 0) {
+        return ending::restore(cx);
+    }
+    cx.routes.drop_unaccepted(cx.is_stuck());
+    if let Some(wait) = cx.routes.stop_splitting() {
+        return Some(wait_for(cx, wait));
+    }
+    if cx.routes.is_known() && release::allows(cx, index) {
+        cx.routes.select(&workload.pod_template_hash, false);
     }
     None
 }
@@ -56,9 +72,11 @@ pub(super) fn limit(cx: &mut Reconcile<'_>) {
     }
     let (pods, kept) = (stable_pods(cx), kept_pods(cx, workload, index));
     let enough = pods.others == 0 || pods.stable >= kept || can_pin(pods.stable, workload.replicas);
+    // A step without new Pods has no canary, and so no subsets.
+    let lacks_subsets = cx.routes.uses_subsets() && new_pods(cx, workload, index) == 0;
     if kept == 0 {
         cx.routes.unpin();
-    } else if enough {
+    } else if enough && !lacks_subsets {
         cx.routes.pin(pods, workload.updated > 0);
     }
     cx.routes.limit(planned);
@@ -88,11 +106,18 @@ fn open(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> Optio
 /// approval came early.
 pub(crate) fn keep(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32) {
     let had_share = cx.routes.routing().split == Some(Split::CLOSED);
-    if (had_share || release::has_reached(cx, index))
+    if ((had_share && !would_overload(cx, workload, index)) || release::has_reached(cx, index))
         && let Some(RoutingWait::Endpoint(at)) = open(cx, workload, index)
     {
         cx.wake_at(Some(at));
     }
+}
+
+/// Whether the step would switch all requests to the first few of its Pods.
+fn would_overload(cx: &Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> bool {
+    let ready = cx.routes.canary_pods(&CanaryPods::Revision(workload.pod_template_hash.clone()));
+    planned(cx, index).is_some_and(|it| it.percent() == 100)
+        && !can_carry_all(ready, new_pods(cx, workload, index))
 }
 
 /// Whether the step's Pods get the requests that it asks for.
