@@ -5,7 +5,8 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use manifests::ManifestSet;
-use manifests::lint::{LocatedFinding, lint};
+use manifests::lint::{LintReport, LocatedFinding};
+use objects::traffic::script::{Call, Output};
 
 use crate::exit::Failure;
 use crate::show;
@@ -32,6 +33,15 @@ pub(crate) fn read_all(paths: &[PathBuf], recursive: bool) -> Result<ManifestSet
     files.retain(|path| seen.insert(path.canonicalize().unwrap_or_else(|_| path.clone())));
     let texts = files.iter().map(|path| Ok((name(path), read(path)?)));
     texts.collect::<Result<_, _>>().map(ManifestSet::parse)
+}
+
+/// Checks the files, and tries their routing scripts.
+pub(crate) fn lint(set: &ManifestSet) -> LintReport {
+    manifests::lint::lint(set, run_script)
+}
+
+pub(crate) fn run_script(call: &Call) -> Output {
+    script::run(&call.source, &call.input).map_err(|it| it.to_string())
 }
 
 /// Fails with the first errors of the files, if they have any. Otherwise returns their warnings.

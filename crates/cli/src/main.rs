@@ -37,6 +37,9 @@ use std::process::ExitCode;
 use invocation::Invocation;
 
 fn main() -> ExitCode {
+    if let Some(code) = script::serve_if_child() {
+        return code;
+    }
     // Wrong usage ends here with code 2, help and version with 0.
     let invocation = Invocation::parse();
     let runtime = match tokio::runtime::Runtime::new() {

@@ -28,6 +28,8 @@ pub struct ControllerSettings {
     pub concurrency: usize,
     /// The least time between two reconciles of a rollout for watch events.
     pub least_rest: SignedDuration,
+    /// Whether other threads wait for users' scripts. Else they take no virtual time, and a run replays.
+    pub scripts_on_threads: bool,
     /// Seeds the backoff jitter; the same seed gives the same delays.
     pub seed: u64,
     /// The name of this replica in Events.
@@ -43,6 +45,7 @@ impl Default for ControllerSettings {
             namespace: None,
             concurrency: 16,
             least_rest: crate::pace::LEAST_REST,
+            scripts_on_threads: false,
             seed: 0,
             identity: "sluice".to_owned(),
         }

@@ -5,7 +5,7 @@ use prometheus::Sources;
 
 use crate::callback::{self, Callbacks};
 use crate::slack::{self, SlackSettings};
-use crate::{Controller, ControllerSettings, discovery, looks};
+use crate::{Controller, ControllerSettings, discovery, looks, scripts};
 
 /// The configured integrations. A rollout that asks for a missing one gets the condition `NotGated`.
 #[derive(Clone, Default)]
@@ -34,6 +34,7 @@ impl Integrations {
             controller.spawn(|context, inbox| discovery::run(consul, context, inbox));
         }
         controller.spawn(|context, inbox| looks::run(self.checks, context, inbox));
+        controller.spawn(scripts::run);
         if let Some(settings) = self.slack {
             controller.spawn(|context, inbox| slack::run(settings, context, inbox));
         }

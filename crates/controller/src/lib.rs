@@ -32,6 +32,7 @@
 //! | --- | --- |
 //! | `discovery` | Shares one Consul watch among the active rollouts that name a service. |
 //! | `looks` | Gets the data that `status.check` asks for, and has `engine::analysis` judge it. |
+//! | `scripts` | Runs users' routing scripts, each in a child process. |
 //! | `callback` | Delivers the results that are queued in the status. |
 //! | `slack` | Describes rollouts to `slack::Notifier`, which sends only what the status has announced. |
 //!
@@ -56,6 +57,7 @@ mod outbox;
 mod notices;
 mod discovery;
 mod looks;
+mod scripts;
 mod callback;
 mod slack;
 mod integrations;

@@ -12,6 +12,7 @@ mod file;
 pub mod lint;
 mod manifest;
 pub mod object;
+pub mod scripts;
 mod set;
 
 pub use file::ManifestFile;

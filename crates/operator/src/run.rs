@@ -185,6 +185,7 @@ impl Parts {
 pub(crate) fn settings(flags: &Flags) -> ControllerSettings {
     let (namespace, gates) = (flags.namespace.clone(), flags.gates());
     let mut settings = ControllerSettings { namespace, gates, ..ControllerSettings::default() };
+    settings.scripts_on_threads = true;
     settings.rollout.webhook = flags.webhook_bind_address != Address::Off;
     let interval = flags.reconcile_interval.unwrap_or_default().try_into();
     settings.engine.interval = interval.unwrap_or(jiff::SignedDuration::MAX);

@@ -265,6 +265,14 @@ pub(crate) const FLOORS: &[Floor] = &[
         must_not_say: &[],
     },
     Floor {
+        name: "script",
+        floor: 0,
+        holds: "users' Lua scripts, within limits, in a child process",
+        must_not_reach: &["kube", "tokio", "hyper", "clap"],
+        must_not_name: &[],
+        must_not_say: &["std::fs", "std::net"],
+    },
+    Floor {
         name: "simcluster",
         floor: 0,
         holds: "an in-process Kubernetes API server and its controllers",

@@ -18,7 +18,8 @@ pub(crate) fn line(finding: &LocatedFinding, paint: Paint) -> String {
 }
 
 pub(crate) fn words(report: &LintReport, paint: Paint) -> String {
-    let mut text: String = report.remarks.iter().map(|it| line(it, paint) + "\n").collect();
+    let mut text = super::scripts::effects(&report.scripts, paint);
+    text.extend(report.remarks.iter().map(|it| line(it, paint) + "\n"));
     let of = |severity: Severity| {
         counted(
             report.remarks.iter().filter(|one| one.severity == severity).count(),
@@ -27,7 +28,8 @@ pub(crate) fn words(report: &LintReport, paint: Paint) -> String {
     };
     let checks = (report.checks > 0).then(|| counted(report.checks, resources::checks::KIND));
     let services = report.services.map(|it| counted(it, "service"));
-    let mut all: Vec<String> = checks.into_iter().chain(services).collect();
+    let routings = report.traffic_routings.map(|it| counted(it, "TrafficRouting"));
+    let mut all: Vec<String> = checks.into_iter().chain(routings).chain(services).collect();
     if report.rollouts > 0 || all.is_empty() {
         all.insert(0, counted(report.rollouts, "rollout"));
     }

@@ -12,6 +12,7 @@ pub(crate) mod step_check;
 pub(crate) mod grid;
 pub(crate) mod line;
 pub(crate) mod lint;
+pub(crate) mod scripts;
 pub(crate) mod list;
 pub(crate) mod mark;
 pub(crate) mod objects;

@@ -1,5 +1,6 @@
 //! What `lint` found.
 
+use objects::traffic::script::Effect;
 use resources::{Finding, ParseError, Severity};
 use serde::{Serialize, Serializer};
 
@@ -78,7 +79,13 @@ pub struct LintReport {
     pub services: Option<usize>,
     /// How many objects of other kinds were not.
     pub others: usize,
+    /// TrafficRoutings, if there are any.
+    #[serde(rename = "trafficRoutings", skip_serializing_if = "Option::is_none")]
+    pub traffic_routings: Option<usize>,
     pub remarks: Vec<LocatedFinding>,
+    /// What routing scripts change.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub scripts: Vec<Effect>,
 }
 
 fn is_zero(count: &usize) -> bool {

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use engine::traffic::{IngressClass, Split};
+use engine::traffic::{IngressClass, Split, Targets};
 use resources::rollout::traffic::{COOKIE_HEADER, ValueMatchType};
 use serde_json::{Map, Value, json};
 
-use super::{Part, Share, canary_name, generated, items, remove, text};
+use super::{Part, Share, generated, items, remove, text};
 
 pub(super) const API_VERSION: &str = "networking.k8s.io/v1";
 
@@ -29,23 +29,33 @@ fn prefix(class: IngressClass) -> &'static str {
 pub(super) fn canary(
     stable: &Value,
     existing: Option<&Value>,
-    service: &str,
+    targets: &Targets,
     class: IngressClass,
     share: &Share,
 ) -> Option<Value> {
-    let rules = rules(stable, service);
-    let sends = share.weight.unwrap_or(0) > 0 || !share.rules.matches.is_empty();
     // A Pod passes ALB's readiness gate only once an Ingress leads to it.
     let registers = class == IngressClass::AliyunAlb && share.weight.is_some();
-    if rules.is_empty() || is_canary(stable) || !(sends || registers) {
-        return None;
-    }
-    let mut wanted = annotations_of(stable, |key| affects_routing(key) && !sets_share(key));
+    let mut canary =
+        copy(stable, existing, targets).filter(|_| share.sends_requests() || registers)?;
+    let wanted = canary["metadata"]["annotations"].as_object_mut()?;
     let subset = wanted.get_mut(&format!("{MSE}service-subset"));
     if let Some(subset) = subset.filter(|_| class == IngressClass::Mse) {
         *subset = json!("gray");
     }
     wanted.extend(annotations(class, share).into_iter().map(|(key, value)| (key, json!(value))));
+    Some(canary)
+}
+
+/// The canary Ingress before its class has given it a share; `None` if there can be none.
+pub(super) fn copy(stable: &Value, existing: Option<&Value>, targets: &Targets) -> Option<Value> {
+    let mut rules = rules(stable, &targets.service);
+    if rules.is_empty() || is_canary(stable) {
+        return None;
+    }
+    for path in rules.iter_mut().filter_map(|it| it["http"]["paths"].as_array_mut()).flatten() {
+        path["backend"]["service"]["name"] = json!(targets.canary_service()?);
+    }
+    let mut wanted = annotations_of(stable, |key| affects_routing(key) && !sets_share(key));
     let mut new =
         existing.cloned().unwrap_or_else(|| generated::beside(stable, API_VERSION, "Ingress"));
     generated::copy_metadata(&mut new, stable, Part::Ingress);
@@ -122,21 +132,18 @@ pub(super) fn split(canary: &Value, class: IngressClass) -> Split {
     Split { weight: weight.or(rules_of.is_none().then_some(0)), rules_of }
 }
 
-/// The user's rules, with only the paths that lead to the Service, and those turned to the canary Service.
+/// The user's rules, with only the paths that lead to the Service.
 fn rules(stable: &Value, service: &str) -> Vec<Value> {
-    let turned = |rule: &Value| {
+    let narrowed = |rule: &Value| {
         let mut paths = items(&rule["http"]["paths"]).to_vec();
         paths.retain(|path| path["backend"]["service"]["name"] == service);
-        for path in &mut paths {
-            path["backend"]["service"]["name"] = json!(canary_name(service));
-        }
         (!paths.is_empty()).then(|| {
             let mut rule = rule.clone();
             rule["http"]["paths"] = paths.into();
             rule
         })
     };
-    items(&stable["spec"]["rules"]).iter().filter_map(turned).collect()
+    items(&stable["spec"]["rules"]).iter().filter_map(narrowed).collect()
 }
 
 /// Validation has refused the rules that these cannot hold.

@@ -185,7 +185,7 @@ fn what_is_not_served_is_refused_in_both_versions() {
         "      steps:",
         "      trafficRoutings: [{service: web, ingress: {name: web, classType: own}}]\n      steps:",
     );
-    check(&traffic, &["a.yaml:9:", "trafficRoutings[0].ingress.classType: ", "Gateway API"]);
+    check(&traffic, &["a.yaml:9:", "Ingress web needs a script, which was not tried", " 0 errors"]);
     let kind = ROLLOUT.replace("kind: Deployment, name", "kind: ReplicaSet, name");
     check(&kind, &["a.yaml:5:3: error: spec.workloadRef: WorkloadRef kind is not supported"]);
     let older = "\

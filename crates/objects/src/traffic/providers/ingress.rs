@@ -5,7 +5,9 @@ use serde_json::Value;
 
 use super::Provider;
 use crate::traffic::problems::NAME_TAKEN;
-use crate::traffic::{Part, Router, Share, generated, ingress};
+use crate::traffic::review::{Review, Surroundings};
+use crate::traffic::script::ingress::{ScriptedIngress, undone};
+use crate::traffic::{Lookup, Part, Router, Share, generated, ingress};
 
 pub(super) struct Ingress;
 
@@ -21,21 +23,41 @@ impl Provider for Ingress {
 
     fn routed(&self, router: &Router<'_>, part: Part, share: &Share) -> Option<Value> {
         let (stable, target) = (router.get(Part::Ingress)?, router.targets.ingress.as_ref()?);
-        let (existing, service) = (router.ours(part), &router.targets.service);
+        let existing = router.ours(part);
         if ingress_place(router) != Some(part)
             || (existing.is_none() && rival_ingress(router).is_some())
         {
             return None;
         }
-        let mut canary = ingress::canary(stable, existing, service, target.class, share)?;
+        let mut canary = match ScriptedIngress::of(router) {
+            Some(scripted) => scripted.canary(existing, share),
+            None => ingress::canary(
+                stable,
+                existing.map(undone).as_ref(),
+                router.targets,
+                target.class()?,
+                share,
+            ),
+        }?;
         canary["metadata"]["name"] = part.name(router.targets)?.into();
-        generated::own(&mut canary, router.rollout, stable, ingress::API_VERSION, "Ingress");
+        generated::own(&mut canary, router.owner, stable, ingress::API_VERSION, "Ingress");
         Some(canary)
     }
 
     fn found(&self, router: &Router<'_>, part: Part) -> Option<Split> {
         let canary = router.live(part).filter(|_| part.is_generated())?;
-        Some(ingress::split(canary, router.targets.ingress.as_ref()?.class))
+        match ScriptedIngress::of(router) {
+            Some(scripted) => scripted.found(canary),
+            None => Some(ingress::split(canary, router.targets.ingress.as_ref()?.class()?)),
+        }
+    }
+
+    fn lookups(&self, _targets: &Targets) -> &'static [Lookup] {
+        &[Lookup::IngressClasses, Lookup::Scripts]
+    }
+
+    fn review(&self, router: &Router<'_>, around: &Surroundings<'_>, review: &mut Review) {
+        review.ingress(router, around);
     }
 
     fn obstacle(&self, router: &Router<'_>, _steps: &[Option<Split>]) -> Option<(Part, String)> {
@@ -66,7 +88,7 @@ impl Provider for Ingress {
 /// Where the canary Ingress is, or else the first free place. Of two Rollouts that go for one name, the API
 /// server refuses one, which then finds it taken.
 fn ingress_place(router: &Router<'_>) -> Option<Part> {
-    let places = || Part::CANARY_INGRESSES.into_iter();
+    let places = || Part::CANARY_INGRESSES.into_iter().filter(|it| router.name(*it).is_some());
     let present = places().find(|it| router.live(*it).is_some());
     present.or_else(|| places().find(|it| !router.is_taken(*it)))
 }

@@ -100,18 +100,18 @@ fn controller<'a>(ingress: &'a Value, classes: Option<&'a [Value]>) -> Result<&'
 impl Doubt<'_> {
     /// The refusal, if it is certain.
     pub(super) fn refusal(&self, target: &IngressTarget) -> Option<String> {
-        let (warning, class) = (self.warning(target)?, target.class.name());
+        let (warning, class) = (self.warning(target)?, &target.class_type);
         matches!(self, Self::Ignored(_))
-            .then(|| format!("{warning}, or set ingress.classType: {class} if it does read them"))
+            .then(|| format!("{warning}, or set ingress.classType: {class} if it reads them after all"))
     }
 
     pub(super) fn warning(&self, target: &IngressTarget) -> Option<String> {
-        let annotations = format!("the canary annotations of {}", target.class.name());
+        let annotations = format!("the canary annotations of {}", target.class_type);
         let unknown = format!("so it is not known whether its controller reads {annotations}");
         let gateway = "route through Gateway API";
         let words = match self {
             Self::Ignored(controller) => {
-                let other = reads(controller).filter(|it| *it != target.class);
+                let other = reads(controller).filter(|it| Some(*it) != target.class());
                 let other = other.map(|it| format!("set ingress.classType: {}", it.name()));
                 format!(
                     "belongs to the controller {controller}, which ignores {annotations} and gives the \

@@ -144,7 +144,7 @@ fn where_the_name_is_taken_it_gets_a_second_one_and_keeps_it() {
     site.step(2);
     assert!(!site.objects.contains_key(&Part::SecondCanaryIngress));
 
-    let mut targets = site.spec().targets;
+    let mut targets = site.spec().entries.remove(0);
     targets.ingress.as_mut().unwrap().name = "a".repeat(246);
     assert!(Part::all(&targets).all(|(_, name)| name.len() <= 253));
 }
@@ -181,7 +181,7 @@ fn of_an_ingress_and_an_http_route_the_larger_share_is_found() {
     let both = json!({"ingress": {"name": "shop"}, "gateway": {"httpRouteName": "shop"}});
     let mut both = Site::new(both, &steps);
     both.objects = site("nginx", &steps).objects;
-    assert!(both.problem().ends_with("(GRPCRoutes and routes in other namespaces are not served)"));
+    assert!(both.problem().ends_with("(routes in other namespaces are not served)"));
     let route = object("shop", &json!({"rules": [rule("/", &[backend("web", 1)])]}));
     both.objects.insert(Part::HttpRoute, route);
     for behind in [Part::CanaryIngress, Part::HttpRoute] {

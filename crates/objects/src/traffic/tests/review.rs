@@ -2,7 +2,9 @@
 
 use super::*;
 use crate::cached::CachedBudget;
+use crate::traffic::Router;
 use crate::traffic::review::{Review, Surroundings, Workload};
+use crate::traffic::script::{Scripts, Sources};
 
 const NGINX: &str = "k8s.io/ingress-nginx";
 const TRAEFIK: &str = "traefik.io/ingress-controller";
@@ -91,13 +93,16 @@ fn a_dropped_rule_is_refused_until_its_step_is_over() {
 }
 
 #[test]
-fn only_a_script_for_the_rollouts_class_is_refused() {
-    let scripts = Some(json!({"data": {"lua.traffic.routing.ingress.mse": "return {}"}}));
-    let around = Surroundings { scripts, ..Surroundings::default() };
-    assert_eq!(
-        ["mse", "nginx"].map(|it| outcome(&behind_ingress(it, &share()), &around).0),
-        [1, 0]
-    );
+fn only_a_script_for_the_rollouts_class_makes_the_share_unverified() {
+    let sources = Sources::Known(json!({"lua.traffic.routing.ingress.mse": "return {}"}));
+    let scripts = Scripts { sources, results: Vec::new() };
+    let around = classes(&[("edge", "k8s.io/ingress-nginx")]);
+    let is_unverified = |class| {
+        let site = behind_ingress(class, &share());
+        site.ask(|it| Review::of(&Router { scripts: &scripts, ..it }, &site.spec().steps, &around))
+            .unverified
+    };
+    assert_eq!(["mse", "nginx"].map(is_unverified), [true, false]);
 }
 
 #[test]

@@ -1,0 +1,53 @@
+//! Tries a team's routing scripts, for `lint` and `plan`.
+
+use engine::traffic::Split;
+use objects::traffic::Router;
+use objects::traffic::script::{CONFIG_MAP, Effect, NAMESPACE, Run, Scripts, Sources, config_map};
+use serde_json::Value;
+
+use crate::object::own_namespace;
+use crate::set::ManifestSet;
+
+/// Whether it is the ConfigMap with the scripts. A manifest may leave its namespace to the tool that applies it.
+pub fn is_config_map(object: &Value) -> bool {
+    object["kind"] == "ConfigMap"
+        && object["metadata"]["name"] == CONFIG_MAP
+        && own_namespace(object).is_none_or(|it| it == NAMESPACE)
+}
+
+/// The scripts in the files, before any has run.
+pub fn of_files(set: &ManifestSet) -> Scripts {
+    let found = set.manifests().rfind(|it| is_config_map(&it.object));
+    let sources = found.map_or(Sources::Unknown, |it| Sources::Known(it.object["data"].clone()));
+    Scripts { sources, results: Vec::new() }
+}
+
+/// What the scripts of one entry of `trafficRoutings` do.
+#[derive(Default)]
+pub struct Trial {
+    pub effects: Vec<Effect>,
+    /// Why the operator would block the release.
+    pub problem: Option<String>,
+    /// Why a script could not be tried.
+    pub untried: Option<String>,
+}
+
+impl Trial {
+    /// Runs the router's scripts for every step.
+    pub fn of(router: &Router<'_>, steps: &[Option<Split>], run: Run) -> Self {
+        let scripts = router.run_scripts(steps, run);
+        let router = Router { scripts: &scripts, ..*router };
+        let untried = router.scripted_parts().find_map(|part| {
+            let missing = match scripts.sources {
+                Sources::Known(_) if router.objects.contains_key(&part) => return None,
+                Sources::Known(_) => "it".to_owned(),
+                _ => config_map().title,
+            };
+            let object = router.title(part);
+            Some(format!(
+                "{object} needs a script, which was not tried; add {missing} to the files"
+            ))
+        });
+        Self { effects: router.effects(steps), problem: router.script_problem(steps), untried }
+    }
+}
