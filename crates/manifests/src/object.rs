@@ -1,10 +1,12 @@
 //! What one object is, from a file or a cluster.
 
+use engine::traffic::Targets;
 use objects::cached::CachedBudget;
 use objects::{Front, Kind};
 use resources::checks;
-use resources::rollout::traffic::kinds::NetworkKind;
-use resources::rollout::{Version, to_stored};
+use resources::rollout::traffic::kinds::{KindName, NetworkKind};
+use resources::rollout::{Rollout, Version, to_stored, traffic};
+use resources::traffic_routing::TrafficRouting;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -29,15 +31,16 @@ pub(crate) fn title(object: &Value) -> String {
 
 /// Which resource it is, if it is a Rollout or a StatefulsetRollout.
 pub fn front(object: &Value) -> Option<Front> {
-    resource(object).filter(|it| *it != Front::BatchRelease)
+    resource(object).filter(|it| matches!(it, Front::Rollout | Front::StatefulsetRollout))
 }
 
-/// The same, or a BatchRelease.
+/// The same, or a BatchRelease or TrafficRouting.
 pub(crate) fn resource(object: &Value) -> Option<Front> {
     let version = object["apiVersion"].as_str()?;
-    let all = [Front::Rollout, Front::StatefulsetRollout, Front::BatchRelease];
+    let all =
+        [Front::Rollout, Front::StatefulsetRollout, Front::BatchRelease, Front::TrafficRouting];
     all.into_iter().find(|it| object["kind"] == it.kind()).filter(|it| match it {
-        Front::StatefulsetRollout => version == it.api_version(),
+        Front::StatefulsetRollout | Front::TrafficRouting => version == it.api_version(),
         Front::Rollout | Front::BatchRelease => Version::of(version).is_some(),
     })
 }
@@ -85,16 +88,33 @@ pub fn selects(budget: &Value, workload: &Value) -> bool {
     as_budget(budget).is_some_and(|it| covers(&it, workload))
 }
 
-/// Whether a Rollout routes traffic.
-pub fn has_routing(rollout: &Value) -> bool {
-    let strategy = &rollout["spec"]["strategy"];
-    ["canary", "blueGreen"]
-        .iter()
-        .any(|style| strategy[style]["trafficRoutings"].as_array().is_some_and(|it| !it.is_empty()))
+pub(crate) fn is_traffic_routing(object: &Value) -> bool {
+    resource(object) == Some(Front::TrafficRouting)
 }
 
-/// Whether it is a Service or a route, in any version of its group.
-pub(crate) fn is_routing(object: &Value) -> bool {
+/// The TrafficRouting that a Rollout names.
+pub fn shared_name(rollout: &Value) -> Option<String> {
+    traffic::shared(&Rollout::deserialize(stored(rollout)?).ok()?)
+}
+
+/// What a Rollout or TrafficRouting routes through, by its spec and by its status.
+pub fn routing_entries(object: &Value) -> Vec<Targets> {
+    if is_traffic_routing(object) {
+        return TrafficRouting::deserialize(object).map(|it| it.entries()).unwrap_or_default();
+    }
+    let rollout = Some(object).filter(|it| front(it) == Some(Front::Rollout)).and_then(stored);
+    let Some(Ok(rollout)) = rollout.map(Rollout::deserialize) else { return Vec::new() };
+    let mut entries =
+        traffic::read(&rollout).ok().flatten().map(|it| it.entries).unwrap_or_default();
+    let recorded = traffic::recorded(&rollout).filter(|it| it.entries != entries);
+    entries.extend(recorded.into_iter().flat_map(|it| it.entries));
+    entries
+}
+
+/// Whether it is a Service, a route or of a kind that these entries name, in any version of its group.
+pub fn is_routing(object: &Value, entries: &[Targets]) -> bool {
     let field = |name: &str| object[name].as_str().unwrap_or_default();
-    NetworkKind::all().any(|it| it.is(field("apiVersion"), field("kind")))
+    let mut named = entries.iter().flat_map(|it| &it.references).map(KindName::from);
+    named.any(|it| it.is(field("apiVersion"), field("kind")))
+        || NetworkKind::all().any(|it| it.is(field("apiVersion"), field("kind")))
 }

@@ -1,6 +1,7 @@
 //! The objects of all files, and how they belong together.
 
 use objects::cached::CachedBudget;
+use objects::traffic::script;
 use objects::{Front, Kind};
 use serde_json::Value;
 
@@ -8,9 +9,10 @@ use crate::fields;
 use crate::file::ManifestFile;
 use crate::manifest::Manifest;
 use crate::object::{
-    as_budget, covers, has_routing, is_check, is_routing, namespace, own_namespace, stored,
-    workload_kind, workload_spec,
+    as_budget, covers, is_check, is_routing, is_traffic_routing, namespace, own_namespace,
+    routing_entries, shared_name, stored, workload_kind, workload_spec,
 };
+use crate::scripts::is_config_map;
 
 /// The files of one command.
 #[derive(Clone, Debug, Default)]
@@ -36,7 +38,10 @@ impl ManifestSet {
     /// With `namespace` for the objects that name none.
     pub fn in_namespace(mut self, namespace: &str) -> Self {
         for Manifest { object, .. } in self.manifests_mut() {
-            if object["metadata"].is_object() && own_namespace(object).is_none() {
+            if object["metadata"].is_object()
+                && own_namespace(object).is_none()
+                && !is_config_map(object)
+            {
                 object["metadata"]["namespace"] = namespace.into();
             }
         }
@@ -45,7 +50,9 @@ impl ManifestSet {
 
     /// With every object [as a cluster would store it](Manifest::applied).
     pub fn applied(mut self, namespace: &str) -> Self {
-        self.manifests_mut().for_each(|it| *it = it.applied(namespace));
+        for it in self.manifests_mut() {
+            *it = it.applied(if is_config_map(&it.object) { script::NAMESPACE } else { namespace });
+        }
         self
     }
 
@@ -120,10 +127,19 @@ impl ManifestSet {
         near().filter_map(valid).map(counted).collect()
     }
 
-    /// The Services and routes in the namespace of a Rollout, if it routes traffic.
-    pub fn routes_of(&self, rollout: &Value) -> Vec<&Manifest> {
-        let near = self.manifests().filter(|it| it.namespace() == namespace(rollout));
-        near.filter(|it| is_routing(&it.object) && has_routing(rollout)).collect()
+    /// The TrafficRouting that a Rollout names.
+    pub fn shared_by(&self, rollout: &Value) -> Option<&Manifest> {
+        self.last(namespace(rollout), &shared_name(rollout)?, |it| is_traffic_routing(&it.object))
+    }
+
+    /// The Services and routes in the namespace of a Rollout or TrafficRouting, if it routes traffic, and the
+    /// TrafficRouting that it names.
+    pub fn routes_of(&self, owner: &Value) -> Vec<&Manifest> {
+        let near = self.manifests().filter(|it| it.namespace() == namespace(owner));
+        let (mut entries, shared) = (routing_entries(owner), self.shared_by(owner));
+        entries.extend(shared.iter().flat_map(|it| routing_entries(&it.object)));
+        let routes = !entries.is_empty() || shared_name(owner).is_some();
+        near.filter(|it| routes && is_routing(&it.object, &entries)).chain(shared).collect()
     }
 }
 

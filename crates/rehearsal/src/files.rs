@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use manifests::object::{front, is_budget, selects, workload_kind};
+use manifests::scripts::is_config_map;
 use manifests::{Manifest, ManifestSet};
 use objects::{Front, Kind};
 use resources::rollout::traffic::kinds::NetworkKind;
@@ -59,7 +60,7 @@ pub(crate) struct Files {
     pub(crate) rollout: Option<Manifest>,
     /// A Rollout's workload.
     pub(crate) workload: Option<Manifest>,
-    /// Budgets, Services and routes.
+    /// Budgets, Services, routes and their scripts.
     pub(crate) companions: Vec<Manifest>,
     /// Other workloads under the same budgets.
     pub(crate) neighbours: Vec<Manifest>,
@@ -84,13 +85,15 @@ impl Files {
         for manifest in all.manifests().filter(|it| ![rollout, workload].contains(&Some(it))) {
             let object = &manifest.object;
             let is_near = manifest.namespace() == subject.namespace;
-            let is_served = NetworkKind::all()
-                .any(|it| object["apiVersion"] == it.api_version && object["kind"] == it.kind);
-            let is_route = is_served && routes.contains(&manifest);
+            let (version, kind) = (text(&object["apiVersion"]), text(&object["kind"]));
+            let is_retired = NetworkKind::all().any(|it| {
+                it.definition.is_none() && it.is(version, kind) && it.api_version != version
+            });
+            let is_route = !is_retired && routes.contains(&manifest);
             // A live budget may be changed so that it no longer selects the Pods.
             let is_budget = is_budget(object) && (live.is_some() || covers(manifest));
             let shares_budget = || near().any(|it| selects(&it.object, object) && covers(it));
-            if is_near && (is_budget || is_route) {
+            if (is_near && (is_budget || is_route)) || is_config_map(object) {
                 files.companions.push(manifest.clone());
             } else if is_near && live.is_none() && shares_budget() {
                 files.neighbours.push(manifest.with(as_workload(object)));
@@ -139,11 +142,17 @@ pub(crate) fn as_workload(object: &Value) -> Value {
     }
 }
 
-/// The path of a kind's collection. Every kind of a rehearsal has a regular plural.
+/// A kind's plural in the embedded cluster. For a script's kind any will do, because the operator discovers it.
+pub(crate) fn plural(api_version: &str, kind: &str) -> String {
+    let ending = if kind.ends_with('s') { "es" } else { "s" };
+    let known = NetworkKind::all().find(|it| it.is(api_version, kind));
+    known.map_or_else(|| format!("{}{ending}", kind.to_lowercase()), |it| it.plural.to_owned())
+}
+
+/// The path of a kind's collection.
 pub(crate) fn collection(api_version: &str, kind: &str, namespace: &str) -> String {
     let root = if api_version.contains('/') { "apis" } else { "api" };
-    let ending = if kind.ends_with('s') { "es" } else { "s" };
-    format!("/{root}/{api_version}/namespaces/{namespace}/{}{ending}", kind.to_lowercase())
+    format!("/{root}/{api_version}/namespaces/{namespace}/{}", plural(api_version, kind))
 }
 
 pub(crate) fn collection_of(object: &Value) -> String {

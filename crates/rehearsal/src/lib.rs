@@ -11,7 +11,7 @@
 //! | modules | job |
 //! | --- | --- |
 //! | `input`, `snapshot` | Sort the files and copy a live rollout, before the virtual clock starts. |
-//! | `stage`, `install`, `nodes` | Restore that copy, or install an earlier version of the files. |
+//! | `stage`, `install`, `kinds`, `nodes` | Restore that copy, or install an earlier version of the files. |
 //! | `pods` | Tells the kubelets how each Pod will start. |
 //! | `change`, `play` | Apply the change, approve through `verbs`, and cause the incidents. |
 //! | `group`, `peers` | Find the other members of the rollout's group, and approve their steps. |
@@ -32,6 +32,7 @@ mod embedded;
 mod snapshot;
 mod input;
 mod group;
+mod kinds;
 mod nodes;
 mod pods;
 mod record;
@@ -49,5 +50,6 @@ pub mod report;
 
 pub use error::Error;
 pub use input::Rehearsal;
+pub use kinds::definition;
 pub use options::{Incident, IncidentKind, MAX_PODS, Options};
 pub use report::Report;

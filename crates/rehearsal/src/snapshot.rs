@@ -3,11 +3,13 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use engine::traffic::Targets;
 use jiff::Timestamp;
-use manifests::object::{has_routing, selects, workload_kind};
+use manifests::object::{routing_entries, selects, shared_name, workload_kind};
+use manifests::scripts::is_config_map;
 use objects::kind::RevisionSource;
+use objects::traffic::{Lookup, Part, Read, Reader, script};
 use objects::{Front, Kind};
-use resources::rollout::traffic::kinds::NetworkKind;
 use serde_json::Value;
 use verbs::commands::Commands;
 use verbs::session::escaped;
@@ -47,8 +49,22 @@ impl Snapshot {
         copy.workload(subject.kind, workload.clone()).await?;
         copy.budgets(&workload, applied).await?;
         copy.owners().await?;
-        if rollout.into_iter().chain(applied.iter().copied()).any(has_routing) {
-            copy.routing().await?;
+        let routed = rollout.into_iter().chain(applied.iter().copied());
+        let mut shared = Vec::new();
+        for name in Vec::from_iter(routed.clone().filter_map(shared_name)) {
+            let all = resource::collection(Front::TrafficRouting, Some(&subject.namespace));
+            match session.find(&format!("{all}/{name}"), &format!("trafficrouting {name}")).await {
+                Err(VerbError::NotServed(_)) => {}
+                found => shared.extend(found?),
+            }
+        }
+        copy.keep(shared.clone());
+        let routed = Vec::from_iter(routed).into_iter().chain(&shared);
+        for targets in Vec::from_iter(routed.flat_map(routing_entries)) {
+            copy.routing(&targets).await?;
+            if !applied.iter().copied().any(is_config_map) {
+                copy.scripts(&targets).await?;
+            }
         }
         let nodes = match session.list("/api/v1/nodes", "nodes").await {
             Err(VerbError::Forbidden(_)) => None,
@@ -183,16 +199,43 @@ impl Copy<'_> {
         }
     }
 
-    async fn routing(&mut self) -> Result<(), Error> {
-        for &NetworkKind { api_version, kind, .. } in NetworkKind::all() {
-            match self.list(api_version, kind, None).await {
-                Err(VerbError::NotServed(_) | VerbError::NotFound(_)) => {}
-                // No Gateway is there to confirm a route, and nobody waits for one that never has.
-                listed => self.keep(listed?.into_iter().map(|mut it| {
-                    it.as_object_mut().map(|it| it.remove("status"));
-                    it
-                })),
+    /// The Services and routes of one entry.
+    async fn routing(&mut self, targets: &Targets) -> Result<(), Error> {
+        let mut reader = Reader::new(&self.subject.namespace, targets);
+        while let Some(Read { path, title }) = reader.wanted() {
+            reader.store(match self.session.find(&path, &title).await {
+                Err(VerbError::NotServed(_)) => None,
+                read => read?,
+            });
+        }
+        if let Some(problem) = reader.refusal {
+            let (place, object) = ("the cluster".to_owned(), self.subject.title());
+            return Err(Error::Manifest { place, object, problem });
+        }
+        // No Gateway is there to confirm a route, and nobody waits for one that never has.
+        self.keep(reader.objects.into_values().map(|mut it| {
+            it.as_object_mut().map(|it| it.remove("status"));
+            it
+        }));
+        Ok(())
+    }
+
+    /// The ConfigMap with the scripts. Few users may read it, and a built-in Ingress class does without.
+    async fn scripts(&mut self, targets: &Targets) -> Result<(), Error> {
+        if Lookup::all(targets).all(|it| it != Lookup::Scripts) {
+            return Ok(());
+        }
+        let is_needed = Part::references(targets).any(|it| matches!(it, Part::Scripted(_)))
+            || targets.ingress.as_ref().is_some_and(|it| it.class().is_none());
+        let Read { path, title } = script::config_map();
+        match self.session.find(&path, &title).await {
+            Err(VerbError::Forbidden(_)) if is_needed => {
+                let why =
+                    format!("you may not read the scripts in {title}; add a copy of it with -f");
+                return Err(Error::Option(why));
             }
+            Err(VerbError::Forbidden(_)) => {}
+            found => self.keep(found?),
         }
         Ok(())
     }

@@ -7,10 +7,11 @@ use cluster::Leadership;
 use controller::ControllerSettings;
 use jiff::{SignedDuration, Timestamp};
 use kube::Client;
-use manifests::object::{has_routing, workload_kind};
+use manifests::object::workload_kind;
+use manifests::scripts::is_config_map;
 use objects::Front;
+use objects::traffic::script;
 use resources::checks::CHECK_ANNOTATION;
-use resources::rollout::traffic::kinds::HTTP_ROUTE;
 use serde_json::{Value, json};
 use simcluster::behaviour::View;
 use simcluster::driver::Thrift;
@@ -19,14 +20,13 @@ use simcluster::object::{self, Collection, Object, PODS};
 use simcluster::server::Server;
 use tokio::sync::watch;
 
-use crate::files::collection;
 use crate::harness::{EPOCH, Harness, Operator, send, wait_for};
 use crate::pods::{self, Fates};
 use crate::record::Recorder;
 use crate::report::Time;
 use crate::snapshot::Snapshot;
 use crate::status::ObservedStatus;
-use crate::{Error, Rehearsal, nodes};
+use crate::{Error, Rehearsal, kinds, nodes};
 
 /// Changes that come this soon after one another are looked at together, unless they are the rollout's.
 pub(crate) const GATHER: Duration = Duration::from_millis(100);
@@ -76,16 +76,20 @@ impl<'a> Stage<'a> {
         })
         .await;
         let client = harness.client();
-        let namespace = json!({"metadata": {"name": subject.namespace}});
-        match send(&client, "POST", "/api/v1/namespaces", &namespace).await {
-            Err(error) if !has_code(&error, 409) => return Err(Error::Option(message(&error))),
-            _ => {}
-        }
-        if members.iter().any(|it| has_routing(&it.rollout))
-            || live.iter().flat_map(|it| &it.objects).any(has_routing)
+        let companions = members.iter().flat_map(|it| &it.files.companions).map(|it| &it.object);
+        let has_scripts =
+            companions.chain(live.iter().flat_map(|it| &it.objects)).any(is_config_map);
+        for name in
+            [subject.namespace.as_str()].into_iter().chain(has_scripts.then_some(script::NAMESPACE))
         {
-            serve_routes(&client, &subject.namespace).await?;
+            match send(&client, "POST", "/api/v1/namespaces", &json!({"metadata": {"name": name}}))
+                .await
+            {
+                Err(error) if !has_code(&error, 409) => return Err(Error::Option(message(&error))),
+                _ => {}
+            }
         }
+        kinds::serve(&client, rehearsal).await?;
         let mut stage = Self {
             rehearsal,
             harness,
@@ -294,17 +298,6 @@ fn classes(rehearsal: &Rehearsal) -> Vec<simcluster::json::Value> {
         }
     }
     classes
-}
-
-async fn serve_routes(client: &Client, namespace: &str) -> Result<(), Error> {
-    let definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
-    let created =
-        send(client, "POST", definitions, &simcluster::gateway::http_route_definition()).await;
-    created.map_err(|error| Error::Embedded(message(&error)))?;
-    let routes = collection(HTTP_ROUTE.api_version, HTTP_ROUTE.kind, namespace);
-    let is_served = || async { send(client, "GET", &routes, &Value::Null).await.is_ok() };
-    let served = wait_for(REST.unsigned_abs(), is_served).await;
-    served.map_err(|_| Error::Embedded("HTTPRoutes are not served".to_owned()))
 }
 
 /// No Prometheus knows these Pods.

@@ -1,6 +1,6 @@
 //! What a request needs of a cluster's RBAC, and asking for that before the request is made.
 
-use resources::rollout::traffic::kinds::NetworkKind;
+use resources::rollout::traffic::kinds::{Grant, NetworkKind};
 use serde_json::json;
 
 use crate::{Session, VerbError};
@@ -35,9 +35,10 @@ impl Permission {
         Self { verb: "get", group: String::new(), resource, subresource, name: String::new() }
     }
 
-    /// Whether it is for a Service or a route.
-    pub fn is_for_routing(&self) -> bool {
-        NetworkKind::all().any(|it| it.plural == self.resource)
+    /// The setting that gives it, if it is for a Service or a route.
+    pub fn routing_grant(&self) -> Option<Grant<'_>> {
+        let is_routing = NetworkKind::all().any(|it| it.plural == self.resource);
+        is_routing.then(|| Grant::of(&self.group, &self.resource))
     }
 
     /// Whether the cluster says that it would refuse. An authorizer that has failed says nothing.

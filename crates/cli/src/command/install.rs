@@ -5,6 +5,7 @@ mod uninstall;
 use std::path::PathBuf;
 
 use operator::manifests::{IMAGE, Install, NAMESPACE};
+use resources::rollout::traffic::kinds::CustomKind;
 use verbs::name;
 
 use crate::connection::ConnectionArgs;
@@ -37,9 +38,17 @@ pub(crate) struct InstallArgs {
     )]
     crds: Option<bool>,
 
-    /// Let the operator change Services, Ingresses and HTTPRoutes, for Rollouts with trafficRoutings
+    /// Let the operator change Services, Ingresses, HTTPRoutes and GRPCRoutes, for trafficRoutings
     #[arg(long)]
     traffic_routing: bool,
+
+    /// As --traffic-routing, and also Istio's VirtualServices and DestinationRules
+    #[arg(long)]
+    istio: bool,
+
+    /// As --traffic-routing, and also this kind, which a script rewrites; PLURAL.GROUP, may be repeated
+    #[arg(long, value_name = "CRD")]
+    custom_kind: Vec<CustomKind>,
 
     /// Output format; text is YAML, and json is one object a line
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "yaml")]
@@ -99,6 +108,8 @@ impl InstallArgs {
             crds: self.crds.unwrap_or(only.is_none()),
             image: self.image.clone(),
             traffic_routing: self.traffic_routing,
+            istio: self.istio,
+            custom_kinds: self.custom_kind.clone(),
             only,
         }
     }
@@ -115,6 +126,19 @@ mod tests {
     struct Line {
         #[command(flatten)]
         flags: InstallArgs,
+    }
+
+    #[test]
+    fn a_custom_kind_is_one_crd_that_is_not_protected() {
+        let parse = |name| Line::try_parse_from(["install", "--custom-kind", name]);
+        for name in ["httpproxies.projectcontour.io", "tcproutes.gateway.networking.k8s.io"] {
+            let CustomKind { plural, group } =
+                &parse(name).unwrap().flags.install().custom_kinds[0];
+            assert_eq!(format!("{plural}.{group}"), name);
+        }
+        for name in ["secrets", "jobs.batch", "*.a.example", "roles.rbac.authorization.k8s.io"] {
+            assert!(parse(name).is_err(), "{name}");
+        }
     }
 
     #[test]

@@ -1,7 +1,8 @@
 //! `docs/reference/permissions.md`: the operator's RBAC rules.
 
 use operator::permissions::{
-    AUTHORITY, ELECTION, NODES, OWNERSHIP, REGISTRATION, Rule, SERVED, traffic, traffic_lookups,
+    AUTHORITY, CUSTOM_VERBS, ELECTION, ISTIO, ISTIO_LOOKUPS, NODES, OWNERSHIP, REGISTRATION, Rule,
+    SERVED, TRAFFIC, TRAFFIC_LOOKUPS,
 };
 
 const INTRODUCTION: &str = "\
@@ -11,7 +12,7 @@ Everything that the operator's ServiceAccount `sluice` may do, and why. A test r
 exactly these roles, and fails on a forbidden request or an unused permission.";
 
 /// Heading, role and rules.
-fn sections() -> [(&'static str, &'static str, &'static [Rule]); 8] {
+fn sections() -> [(&'static str, &'static str, &'static [Rule]); 11] {
     [
         ("Served namespaces", "ClusterRole `sluice`; with `--namespace-only`, a Role.", SERVED),
         (
@@ -23,16 +24,35 @@ fn sections() -> [(&'static str, &'static str, &'static [Rule]); 8] {
         ),
         (
             "Traffic routing",
-            "Only with the chart value `trafficRouting.enabled` or `sluice install --traffic-routing`, in the \
+            "Only with the chart value `trafficRouting.enabled` or `sluice install --traffic-routing`, or a \
+         setting for Istio or custom kinds, in the \
          same role as the served namespaces. Each kind is watched only while a Rollout needs it.",
-            traffic(),
+            TRAFFIC,
         ),
         (
             "Look-ups for traffic routing",
             "With traffic routing, in the ClusterRole `sluice`. With `--namespace-only` they are left out: a \
          Rollout with an Ingress goes on unchecked, and warns with `LookupForbidden` until an administrator \
-         grants the first two.",
-            traffic_lookups(),
+         grants the first two. One that needs a script waits for the second.",
+            TRAFFIC_LOOKUPS,
+        ),
+        (
+            "Istio",
+            "Only with `trafficRouting.istio` or `--istio`, in the same role as the served namespaces.",
+            ISTIO,
+        ),
+        ("Look-ups for Istio", "The same, but not with `--namespace-only`.", ISTIO_LOOKUPS),
+        (
+            "Custom kinds",
+            "For each item of `trafficRouting.customKinds` or each `--custom-kind`, in the same role as the \
+         served namespaces.",
+            &[Rule {
+                group: "GROUP",
+                resource: "PLURAL",
+                verbs: CUSTOM_VERBS,
+                name: None,
+                why: "write what a script returns, and restore the object",
+            }],
         ),
         ("Leader election", "Role `sluice-own`, in the operator's namespace.", ELECTION),
         ("Webhook certificates", "Role `sluice-own`, if the webhook is on.", AUTHORITY),

@@ -46,6 +46,8 @@ fn the_chart_installs_what_sluice_install_does() {
         image: IMAGE.into(),
         crds: true,
         traffic_routing: false,
+        istio: false,
+        custom_kinds: Vec::new(),
     };
     let mut manifests = install.manifests();
     manifests.retain(|object| object["kind"] != "Namespace");
@@ -69,13 +71,15 @@ fn the_chart_installs_what_sluice_install_does() {
 #[test]
 #[ignore = "needs helm"]
 fn traffic_routing_adds_the_rules_that_sluice_install_adds() {
-    let install = |traffic_routing| {
+    let install = |traffic_routing, istio, kind: Option<&str>| {
         Install {
             namespace: "ops".into(),
             only: None,
             image: IMAGE.into(),
             crds: false,
             traffic_routing,
+            istio,
+            custom_kinds: Vec::from_iter(kind.map(|it| it.parse().unwrap())),
         }
         .manifests()
     };
@@ -85,9 +89,21 @@ fn traffic_routing_adds_the_rules_that_sluice_install_adds() {
         with.iter().filter(|rule| !without.contains(rule)).cloned().collect::<Vec<_>>()
     };
     let shell = Shell::new();
-    let by_chart = added(&render(&shell, ""), &render(&shell, "--set trafficRouting.enabled=true"));
-    assert_eq!(by_chart, added(&install(false), &install(true)));
-    assert!(by_chart.iter().any(|rule| rule["resources"][0] == "services"));
+    let plain = render(&shell, "");
+    for (values, with) in [
+        ("--set trafficRouting.enabled=true", install(true, false, None)),
+        ("--set trafficRouting.istio=true", install(false, true, None)),
+        (&custom_kind("mesh.example", "forks"), install(false, false, Some("forks.mesh.example"))),
+    ] {
+        let by_chart = added(&plain, &render(&shell, values));
+        assert_eq!(by_chart, added(&install(false, false, None), &with), "{values}");
+        assert!(by_chart.iter().any(|rule| rule["resources"][0] == "services"));
+    }
+}
+
+fn custom_kind(group: &str, plural: &str) -> String {
+    let item = "trafficRouting.customKinds[0]";
+    format!("--set {item}.apiGroup={group},{item}.resource={plural}")
 }
 
 #[test]
@@ -351,6 +367,10 @@ fn the_server_changes_routes_only_with_both_values() {
         let rules = find(&chart, "ClusterRole", "sluice-api-rollouts")["rules"].to_string();
         assert_eq!(rules.contains("services"), expected, "{values}");
     }
+    let values = "--set api.changeRollouts=true,trafficRouting.istio=true";
+    let chart = render(&shell, &format!("{API} {values} {}", custom_kind("mesh.example", "forks")));
+    let rules = find(&chart, "ClusterRole", "sluice-api-rollouts")["rules"].to_string();
+    assert!(["grpcroutes", "destinationrules", "forks"].iter().all(|it| rules.contains(it)));
 }
 
 #[test]
@@ -376,6 +396,8 @@ fn bad_values_are_refused_by_name() {
         ),
         (&format!("{API} --set api.settings.clusters[0].name=us"), "make them agree"),
         (&format!("{API} --set api.tlsSecret=a,api.url=http://a.example"), "write https://"),
+        (&custom_kind("mesh.example", "*"), "customKinds"),
+        (&custom_kind("rbac.authorization.k8s.io", "roles"), "customKinds"),
         ("--kube-version 1.25.3", ">=1.29.0"),
     ] {
         let error = shell.try_run(&format!("{TEMPLATE} {flags}")).expect_err(flags);

@@ -5,10 +5,8 @@
 use http::Method;
 use kube::Client;
 use objects::cached::meta::Meta;
-use objects::key::Key;
 use objects::ownership::{FIELD_MANAGER, returned};
 use objects::subject::{Front, Subject};
-use objects::traffic::Part;
 use serde_json::{Value, json};
 
 use crate::cache::{Caches, Stores};
@@ -90,6 +88,7 @@ pub fn borrowed(caches: &Caches, subject: &Subject) -> Vec<Borrowed> {
                 seen.workload.as_ref().filter(|_| stores.releases.get(key).is_none()),
             )
         }
+        Front::TrafficRouting => (None, None),
         Front::BatchRelease => {
             let Some(seen) = stores.releases.get(key) else { return Vec::new() };
             // One that belongs to a Rollout is ours.
@@ -113,20 +112,13 @@ pub fn borrowed(caches: &Caches, subject: &Subject) -> Vec<Borrowed> {
     resource.into_iter().chain(workload).chain(of_network(&stores, subject)).collect()
 }
 
-/// The stable Service and the HTTPRoute of a Rollout.
+/// The user's Services and routes.
 fn of_network(stores: &Stores, subject: &Subject) -> Vec<Borrowed> {
-    let namespace = &subject.key.namespace;
-    let targets = stores.networks.targets(&subject.key).filter(|_| subject.front == Front::Rollout);
-    let parts = targets.into_iter().flat_map(Part::all).filter(|(part, _)| part.is_borrowed());
-    let borrowed = parts.filter_map(|(part, name)| {
-        let key = Key::new(namespace, &name);
-        let seen = stores.networks.get(part, &key).filter(|it| it.borrowed)?;
-        Some(Borrowed {
-            title: part.source().title,
-            name: format!("{} {key}", part.kind()),
-            path: format!("{}/{name}", part.collection(namespace)),
-            resource_version: seen.resource_version.clone(),
-        })
+    let borrowed = stores.networks.borrowed(subject).into_iter().map(|(kind, seen)| Borrowed {
+        title: kind.title(),
+        name: format!("{} {}", kind.kind, seen.key),
+        path: format!("{}/{}", kind.collection(&seen.key.namespace), seen.key.name),
+        resource_version: seen.resource_version.clone(),
     });
     borrowed.collect()
 }

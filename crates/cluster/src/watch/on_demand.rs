@@ -65,17 +65,10 @@ impl<T: Watched> OnDemand<T> {
         let mut needed = self.needed.subscribe();
         async move {
             while needed.wait_for(|needed| *needed).await.is_ok() {
-                info!("watching {}", request.source.title);
-                let limit = async {
-                    if request.advisory {
-                        tokio::time::sleep(PATIENCE).await;
-                        report(WatchReport::Overdue);
-                    }
-                };
                 tokio::select! {
                     biased;
                     _ = needed.wait_for(|needed| !needed) => {}
-                    _ = join(request.follow(&*report), limit) => {}
+                    () = request.run(&*report) => {}
                 }
                 info!("no rollout needs {} any more", request.source.title);
                 report(WatchReport::Stopped);
@@ -94,6 +87,18 @@ impl WatchRequest {
     /// For a kind without which releases go on.
     pub(crate) fn advisory(self) -> Self {
         Self { advisory: true, ..self }
+    }
+
+    /// Lists and watches until dropped.
+    pub(crate) async fn run<T: Watched>(&self, report: &OnReport<'_, T>) {
+        info!("watching {}", self.source.title);
+        let limit = async {
+            if self.advisory {
+                tokio::time::sleep(PATIENCE).await;
+                report(WatchReport::Overdue);
+            }
+        };
+        join(self.follow(report), limit).await;
     }
 
     /// Lists and watches until `is_last` says so of an update.

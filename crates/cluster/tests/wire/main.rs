@@ -12,6 +12,7 @@ mod fake_server;
 mod fake_cluster;
 mod batch_release;
 mod rollout;
+mod rollout_checks;
 mod events;
 mod placement;
 mod traffic;

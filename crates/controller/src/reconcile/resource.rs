@@ -36,6 +36,15 @@ pub(super) trait Resource: Clone + Send + Sync + 'static {
     /// Reads the object and its surroundings from the caches.
     fn observe(scope: &Scope<'_>, state: &mut ReconcileState) -> Observation<Self>;
 
+    /// Adds what no cache shows, and returns when that is to be asked again.
+    async fn probe(
+        &mut self,
+        _scope: &Scope<'_>,
+        _state: &mut ReconcileState,
+    ) -> Option<Timestamp> {
+        None
+    }
+
     /// The object's UID.
     fn uid(&self) -> &Uid;
 

@@ -20,7 +20,7 @@ use crate::backoff::{Attempt, after};
 use crate::metrics::Gauges;
 
 /// The requeue delay after a write, or while the caches lag behind one, in case no event arrives.
-const REQUEUE: SignedDuration = SignedDuration::from_secs(2);
+pub(super) const REQUEUE: SignedDuration = SignedDuration::from_secs(2);
 
 impl Resource for Observed {
     type Decision = engine::front::rollout::Decision;
@@ -55,6 +55,10 @@ impl Resource for Observed {
             None => state.route_refused = None,
         }
         Observation::Found(observed)
+    }
+
+    async fn probe(&mut self, scope: &Scope<'_>, state: &mut ReconcileState) -> Option<Timestamp> {
+        state.definition.run(scope, self).await
     }
 
     fn uid(&self) -> &Uid {

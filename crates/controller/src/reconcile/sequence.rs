@@ -3,7 +3,7 @@
 //! The status holds the intent and the notices, and is written at the resourceVersion that was read. So a
 //! crash after that write loses nothing, and a second leader fails at it before it touches a Pod.
 
-use cluster::act::rollout::routing_problem;
+use cluster::act::route::routing_problem;
 use cluster::{ActReport, Error, Regarding};
 use engine::event::EventReason;
 use engine::front::batch_release::Change;
@@ -33,7 +33,7 @@ pub(super) async fn run<R: Resource>(
         conclude(scope, state, &info, report);
     }
     scope.caches().prune_pending(&mut state.unseen);
-    let resource = match R::observe(scope, state) {
+    let mut resource = match R::observe(scope, state) {
         Observation::Found(resource) => resource,
         Observation::Stale { retry_in, gauges } => {
             return Some(Next { wake: Some(after(scope.now(), retry_in)), gauges: Some(gauges) });
@@ -45,11 +45,18 @@ pub(super) async fn run<R: Resource>(
     };
     // These may be left over from a crash or an earlier leader.
     state.notices.send(scope.outbox(), scope.subject, resource.uid(), resource.stored_notices());
+    let asked = scope.now();
+    let probe_at = resource.probe(scope, state).await;
     let now = scope.now();
     let plan = resource.decide(scope, state, now);
-    state.pace.decided(began, scope.now(), scope.context().settings.least_rest);
+    // Waiting for an answer is no work to rest from.
+    state.pace.decided(
+        after(began, now.duration_since(asked)),
+        scope.now(),
+        scope.context().settings.least_rest,
+    );
     let wake = Sequence { scope, state, resource, now }.carry_out(&plan).await;
-    Some(Next { wake, gauges: Some(plan.gauges) })
+    Some(Next { wake: earlier(wake, probe_at), gauges: Some(plan.gauges) })
 }
 
 /// The writes that follow a decision.

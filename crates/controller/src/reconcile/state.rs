@@ -7,6 +7,7 @@ use engine::world::{Labelling, Outcome};
 use jiff::Timestamp;
 
 use super::autoscalers::{Autoscalers, LastLook};
+use super::definition::DefinitionCheck;
 use super::detached::{Detached, Finished};
 use crate::backoff::Backoff;
 use crate::notices::Notices;
@@ -26,6 +27,8 @@ pub(crate) struct ReconcileState {
     pub(crate) route_backoff: Backoff,
     /// Why the API server refused the last of those.
     pub(crate) route_refused: Option<TrafficProblem>,
+    /// Whether the CRD can record a Rollout's routing.
+    pub(crate) definition: DefinitionCheck,
     /// Fields in which the StatefulSet differed from the spec right after our own apply.
     pub(crate) accepted_drift: Vec<String>,
     /// Progress in writing the RolloutHistory.
@@ -90,6 +93,7 @@ impl ReconcileState {
             label_backoff: Backoff::new(seed),
             route_backoff: Backoff::for_routes(seed),
             route_refused: None,
+            definition: DefinitionCheck::default(),
             accepted_drift: Vec::new(),
             history: History::default(),
             repair: Repair { done: Vec::new(), backoff: Backoff::new(seed) },

@@ -1,4 +1,4 @@
-//! Cached Services, Ingresses and HTTPRoutes. Few are ever read, so each is kept as text.
+//! Cached Services and routes. Few are ever read, so each is kept as text.
 
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -8,7 +8,10 @@ use crate::key::Key;
 use crate::labels::Labels;
 use crate::source::Watched;
 
-/// A Service, an Ingress, an HTTPRoute, or an object that is looked up for them.
+/// Annotation with the name of the Rollout that has created the object. Unlike an owner, it survives a restore.
+pub(crate) const CREATED_FOR: &str = "sluice.dev/canary-of";
+
+/// A Service, a route, or an object that is looked up for them.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(from = "Value")]
 pub struct CachedNetworkObject {
@@ -17,6 +20,8 @@ pub struct CachedNetworkObject {
     pub resource_version: String,
     /// Whether Sluice owns a part of the spec. See [`crate::ownership`].
     pub borrowed: bool,
+    /// Whether a Rollout or a TrafficRouting has created it.
+    pub is_generated: bool,
     /// A Service's selector.
     pub selector: Labels,
     /// Metadata, spec, a ConfigMap's data, and the status of a route's parents.
@@ -45,6 +50,7 @@ impl From<Value> for CachedNetworkObject {
             key: Key::new(field("namespace"), field("name")),
             resource_version: field("resourceVersion"),
             borrowed: borrowed.unwrap_or_default(),
+            is_generated: metadata["annotations"][CREATED_FOR].is_string(),
             selector: Labels::deserialize(&spec["selector"]).unwrap_or_default(),
             text: kept.to_string().into(),
         }
@@ -52,6 +58,11 @@ impl From<Value> for CachedNetworkObject {
 }
 
 impl CachedNetworkObject {
+    /// Its JSON.
+    pub fn text(&self) -> &str {
+        &self.text
+    }
+
     /// Parses it.
     pub fn tree(&self) -> Value {
         serde_json::from_str(&self.text).unwrap_or_default()

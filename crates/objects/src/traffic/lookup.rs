@@ -1,12 +1,15 @@
-//! The kinds that are read only for a [review](super::review). A release goes on without them.
+//! The kinds that are read for a [review](super::review) or for scripts. A release that needs no script goes on
+//! without them.
 //!
 //! RBAC: `list` and `watch` on `ingressclasses`, `backendtlspolicies`, and one of the `configmaps`.
 
+use std::collections::BTreeSet;
+
 use engine::reason::Reason;
 use engine::traffic::{Targets, TrafficProblem};
-use resources::rollout::traffic::kinds::NetworkKind;
 
-use super::review::{SCRIPTS, SCRIPTS_NAMESPACE};
+use super::providers;
+use super::script::{CONFIG_MAP, NAMESPACE};
 use crate::source::Source;
 
 const POLICY_VERSIONS: &[&str] = &[
@@ -15,7 +18,7 @@ const POLICY_VERSIONS: &[&str] = &[
     "/apis/gateway.networking.k8s.io/v1alpha2",
 ];
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Lookup {
     IngressClasses,
     TlsPolicies,
@@ -24,23 +27,10 @@ pub enum Lookup {
 }
 
 impl Lookup {
-    pub const ALL: [Self; 3] = [Self::IngressClasses, Self::TlsPolicies, Self::Scripts];
-
     /// Those that matter to these targets.
-    pub fn all(targets: &Targets) -> impl Iterator<Item = Self> + use<'_> {
-        Self::ALL.into_iter().filter(move |lookup| match lookup {
-            Self::IngressClasses | Self::Scripts => targets.ingress.is_some(),
-            Self::TlsPolicies => targets.http_route.is_some(),
-        })
-    }
-
-    /// Its place among the watched kinds, after those that carry traffic.
-    pub fn kind_index(self) -> usize {
-        NetworkKind::COUNT + self as usize
-    }
-
-    pub fn at(kind_index: usize) -> Option<Self> {
-        Self::ALL.into_iter().find(|it| it.kind_index() == kind_index)
+    pub fn all(targets: &Targets) -> impl Iterator<Item = Self> + use<> {
+        let all = providers::of(targets).flat_map(|it| it.lookups(targets));
+        all.copied().collect::<BTreeSet<_>>().into_iter()
     }
 
     pub fn source(self) -> Source {
@@ -49,7 +39,7 @@ impl Lookup {
             Self::TlsPolicies => Source::of("backendtlspolicies", POLICY_VERSIONS)
                 .optional("backendtlspolicies.gateway.networking.k8s.io"),
             Self::Scripts => {
-                Source { name: Some(SCRIPTS), ..Source::of("configmaps", &["/api/v1"]) }
+                Source { name: Some(CONFIG_MAP), ..Source::of("configmaps", &["/api/v1"]) }
             }
         };
         Source { may_be_forbidden: true, ..source }
@@ -60,19 +50,19 @@ impl Lookup {
         match self {
             Self::IngressClasses => None,
             Self::TlsPolicies => served,
-            Self::Scripts => Some(SCRIPTS_NAMESPACE),
+            Self::Scripts => Some(NAMESPACE),
         }
     }
 
     /// The warning that it cannot be read, for lack of permission or for another reason.
     pub fn unread(self, forbidden: bool) -> TrafficProblem {
-        let scripts = format!("ConfigMap {SCRIPTS_NAMESPACE}/{SCRIPTS}");
+        let scripts = format!("ConfigMap {NAMESPACE}/{CONFIG_MAP}");
         let (what, whether) = match self {
             Self::IngressClasses => {
                 ("IngressClasses", "the Ingress's controller reads canary annotations")
             }
             Self::TlsPolicies => ("BackendTLSPolicies", "one leaves out the canary Service"),
-            Self::Scripts => (scripts.as_str(), "there is a script for the Ingress's class"),
+            Self::Scripts => (scripts.as_str(), "a script applies"),
         };
         let (fails, remedy) = match forbidden {
             true => (

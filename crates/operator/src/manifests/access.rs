@@ -3,7 +3,8 @@
 use super::{Install, labels};
 use crate::NAME;
 use crate::permissions::{
-    AUTHORITY, ELECTION, NODES, REGISTRATION, Rule, SERVED, traffic, traffic_lookups,
+    AUTHORITY, ELECTION, ISTIO, ISTIO_LOOKUPS, NODES, REGISTRATION, Rule, SERVED, TRAFFIC,
+    TRAFFIC_LOOKUPS, custom_rule,
 };
 use serde_json::{Value, json};
 
@@ -14,20 +15,32 @@ const OWN: &str = "sluice-own";
 pub(super) fn manifests(install: &Install) -> Vec<Value> {
     let mut all = vec![account(install)];
     let home = Some(install.namespace.as_str());
-    let optional = |rules| if install.traffic_routing { rules } else { [].as_slice() };
-    match &install.only {
-        None => {
-            let rules =
-                [SERVED, NODES, REGISTRATION, optional(traffic()), optional(traffic_lookups())];
-            all.extend(role(install, NAME, None, &rules.concat()));
-            all.extend(role(install, OWN, home, &[ELECTION, AUTHORITY].concat()));
-        }
-        Some(only) => {
-            all.extend(role(install, NAME, Some(only), &[SERVED, optional(traffic())].concat()));
-            all.extend(role(install, OWN, home, ELECTION));
-        }
-    }
+    let (served, own) = match install.only {
+        None => (written(&[SERVED, NODES, REGISTRATION]), written(&[ELECTION, AUTHORITY])),
+        Some(_) => (written(&[SERVED]), written(&[ELECTION])),
+    };
+    all.extend(role(install, NAME, install.only.as_deref(), &[served, routing(install)].concat()));
+    all.extend(role(install, OWN, home, &own));
     all
+}
+
+/// The `rules` of a role.
+pub(super) fn written(lists: &[&[Rule]]) -> Vec<Value> {
+    lists.concat().iter().map(Rule::written).collect()
+}
+
+/// Every provider also needs the rules for Services.
+fn routing(install: &Install) -> Vec<Value> {
+    let outside = |rules| if install.is_cluster_wide() { rules } else { [].as_slice() };
+    let mut rules = Vec::new();
+    if install.traffic_routing || install.istio || !install.custom_kinds.is_empty() {
+        rules.extend(written(&[TRAFFIC, outside(TRAFFIC_LOOKUPS)]));
+    }
+    if install.istio {
+        rules.extend(written(&[ISTIO, outside(ISTIO_LOOKUPS)]));
+    }
+    rules.extend(install.custom_kinds.iter().map(custom_rule));
+    rules
 }
 
 fn account(install: &Install) -> Value {
@@ -41,7 +54,7 @@ fn account(install: &Install) -> Value {
 }
 
 /// A role and its binding to the ServiceAccount; cluster-scoped if `namespace` is `None`.
-fn role(install: &Install, name: &str, namespace: Option<&str>, rules: &[Rule]) -> [Value; 2] {
+fn role(install: &Install, name: &str, namespace: Option<&str>, rules: &[Value]) -> [Value; 2] {
     let mut metadata = json!({"name": name, "labels": labels()});
     let (role, binding) = match namespace {
         None => ("ClusterRole", "ClusterRoleBinding"),
@@ -50,7 +63,6 @@ fn role(install: &Install, name: &str, namespace: Option<&str>, rules: &[Rule]) 
             ("Role", "RoleBinding")
         }
     };
-    let rules: Vec<Value> = rules.iter().map(Rule::written).collect();
     [
         json!({
             "apiVersion": "rbac.authorization.k8s.io/v1",

@@ -9,6 +9,7 @@ mod deployment;
 mod network;
 
 use crate::NAME;
+use resources::rollout::traffic::kinds::CustomKind;
 use serde_json::{Value, json};
 
 /// The operator's default namespace.
@@ -31,6 +32,10 @@ pub struct Install {
     pub crds: bool,
     /// Whether the operator may change Services and routes.
     pub traffic_routing: bool,
+    /// The same, with Istio's kinds.
+    pub istio: bool,
+    /// The same, with these kinds.
+    pub custom_kinds: Vec<CustomKind>,
 }
 
 impl Install {
@@ -123,6 +128,8 @@ pub fn generated_files() -> Vec<(String, String)> {
         image: IMAGE.to_owned(),
         crds: false,
         traffic_routing: false,
+        istio: false,
+        custom_kinds: Vec::new(),
     };
     let text = format!("# Made by `cargo xtask generate`; do not edit.\n{}", install.yaml());
     let mut files = vec![("deploy/install.yaml".to_owned(), text)];

@@ -23,6 +23,8 @@ fn install(only: Option<&str>) -> Install {
         image: "registry.example.org/sluice:1".to_owned(),
         crds: false,
         traffic_routing: false,
+        istio: false,
+        custom_kinds: Vec::new(),
     }
 }
 

@@ -103,6 +103,57 @@ fn a_role_that_can_only_read_is_enough_and_start_up_times_are_the_live_ones() {
 }
 
 #[test]
+fn a_kind_that_only_the_cluster_knows_is_copied_in_the_middle_of_a_release() {
+    let report = in_virtual_time(async {
+        let live = Live::with(&with_rollout("Deployment")).await;
+        let script = "obj.data.spec.canary = obj.canaryWeight return obj.data";
+        let scripts = json!({
+            "metadata": {"name": "kruise-rollout-configuration"},
+            "data": {"lua.traffic.routing.Policy.mesh.example": script},
+        });
+        let service = json!({"selector": {"app": "web"}, "ports": [{"port": 80}]});
+        for (path, object) in [
+            (
+                "/apis/apiextensions.k8s.io/v1/customresourcedefinitions",
+                rehearsal::definition("mesh.example/v1", "Policy", "policies"),
+            ),
+            ("/api/v1/namespaces", json!({"metadata": {"name": "kruise-rollout"}})),
+            ("/api/v1/namespaces/kruise-rollout/configmaps", scripts.clone()),
+            ("/api/v1/namespaces/default/services", object("v1", "Service", "web", &service)),
+            (
+                "/apis/mesh.example/v1/namespaces/default/policies",
+                object("mesh.example/v1", "Policy", "web", &json!({"service": "web"})),
+            ),
+        ] {
+            send(&live.harness.client(), "POST", path, &object).await.unwrap();
+            live.wait(1).await;
+        }
+        let mut routed = rollout("Deployment");
+        let canary = &mut routed["spec"]["strategy"]["canary"];
+        let named = json!({"apiVersion": "mesh.example/v1", "kind": "Policy", "name": "web"});
+        canary["trafficRoutings"] = json!([{"service": "web", "customNetworkRefs": [named]}]);
+        canary["steps"] = json!([
+            {"replicas": 2, "traffic": "7%"}, {"replicas": 2, "traffic": "9%"}, {"replicas": "100%"},
+        ]);
+        for object in [routed, workload("Deployment", "web:v3")] {
+            live.patch(&object).await;
+            live.wait(60).await;
+        }
+        // The reader may not look into the scripts' namespace.
+        let mut file = scripts;
+        (file["apiVersion"], file["kind"]) = (json!("v1"), json!("ConfigMap"));
+        file["metadata"]["namespace"] = json!("kruise-rollout");
+        live.rehearse(&[file]).await
+    });
+    assert_eq!(
+        (report.outcome, report.release),
+        (Outcome::Finishes, Release::Running),
+        "{report:#?}"
+    );
+    assert!(report.timeline.iter().any(|it| it.traffic == Some(9)), "{:#?}", report.timeline);
+}
+
+#[test]
 fn a_release_goes_on_from_the_middle_with_or_without_new_files() {
     for kind in ["StatefulSet", "Deployment"] {
         in_virtual_time(async {

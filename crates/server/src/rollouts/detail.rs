@@ -103,11 +103,12 @@ impl Rollouts {
         }
         // One text for all buttons, so that a page says it once and people ask once.
         let missing = refusal::missing(&Vec::from_iter(&denied), key);
-        let values = match denied.iter().any(Permission::is_for_routing) {
-            true => "api.changeRollouts=true,trafficRouting.enabled=true",
-            false => "api.changeRollouts",
+        let grant = denied.iter().filter_map(Permission::routing_grant).max();
+        let values = match grant.and_then(resources::rollout::traffic::kinds::Grant::switch) {
+            Some(routing) => format!("api.changeRollouts=true,{routing}"),
+            None => "api.changeRollouts".to_owned(),
         };
-        let message = format!("{missing} {}", self.remedy(values));
+        let message = format!("{missing} {}", self.remedy(&values));
         for offer in &mut detail.offers {
             if needs.iter().any(|(action, need)| *action == offer.action && denied.contains(need)) {
                 refuse(offer, ErrorCode::ClusterRefused, message.clone());
@@ -154,6 +155,7 @@ impl Rollouts {
             from: None,
             style: None,
             traffic: None,
+            routing: Vec::new(),
             group: None,
             cause: None,
             warnings: Vec::new(),

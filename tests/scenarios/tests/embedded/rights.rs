@@ -28,6 +28,8 @@ pub(crate) async fn of_the_account(harness: &Harness) -> (Router, Refused) {
         image: operator::manifests::IMAGE.to_owned(),
         crds: false,
         traffic_routing: false,
+        istio: false,
+        custom_kinds: Vec::new(),
     };
     let client = harness.client();
     for object in install.manifests() {

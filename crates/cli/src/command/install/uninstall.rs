@@ -33,6 +33,9 @@ pub(super) struct UninstallPlan {
     /// `NAMESPACE/NAME` of Rollouts that have yet to restore Services or routes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     routing: Vec<String>,
+    /// The same of TrafficRoutings.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    traffic_routings: Vec<String>,
     steps: Vec<UninstallStep>,
 }
 
@@ -67,6 +70,8 @@ pub(super) struct Inventory {
     workloads: Vec<(Kind, Value)>,
     rollouts: Vec<Value>,
     releases: Vec<Value>,
+    /// Only those that have yet to restore routes.
+    traffic_routings: Vec<Value>,
 }
 
 /// Lists workloads and rollouts, in one namespace or in all.
@@ -80,16 +85,19 @@ pub(super) async fn read_inventory(
         let all = read::workloads(session, kind, only).await?;
         found.workloads.extend(all.into_iter().map(|one| (kind, one)));
     }
-    for (plural, into) in
-        [("rollouts", &mut found.rollouts), ("batchreleases", &mut found.releases)]
-    {
-        match session.list(&format!("/apis/{GROUP}/v1beta1/{place}{plural}"), plural).await {
+    for (version, plural, into) in [
+        ("v1beta1", "rollouts", &mut found.rollouts),
+        ("v1beta1", "batchreleases", &mut found.releases),
+        ("v1alpha1", "trafficroutings", &mut found.traffic_routings),
+    ] {
+        match session.list(&format!("/apis/{GROUP}/{version}/{place}{plural}"), plural).await {
             Ok(all) => *into = all,
             // Without its definition there is none.
             Err(VerbError::NotServed(_) | VerbError::NotFound(_)) => {}
             Err(failure) => return Err(failure.into()),
         }
     }
+    found.traffic_routings.retain(|it| it["status"]["routes"].is_array());
     Ok(found)
 }
 
@@ -100,7 +108,8 @@ pub(super) fn print(plan: &UninstallPlan, json: bool, out: &mut Out) -> CommandR
     } else {
         out.text(&plan.text())?;
     }
-    Ok(if plan.held.is_empty() && plan.routing.is_empty() { Exit::Done } else { Exit::Blocked })
+    let is_restored = plan.routing.is_empty() && plan.traffic_routings.is_empty();
+    Ok(if plan.held.is_empty() && is_restored { Exit::Done } else { Exit::Blocked })
 }
 
 impl UninstallPlan {
@@ -118,7 +127,8 @@ impl UninstallPlan {
         for line in steps.iter_mut().flat_map(|step| &mut step.run) {
             *line = commands.on_cluster(line);
         }
-        Self { held, rollouts, routing, steps }
+        let traffic_routings = found.traffic_routings.iter().map(key).collect();
+        Self { held, rollouts, routing, traffic_routings, steps }
     }
 
     fn text(&self) -> String {
@@ -136,6 +146,9 @@ impl UninstallPlan {
             text.push_str(&format!(
                 "Rollout {rollout} has not restored its Services and routes yet.\n"
             ));
+        }
+        for routing in &self.traffic_routings {
+            text.push_str(&format!("TrafficRouting {routing} has not restored its routes yet.\n"));
         }
         text.push_str("\nIn this order:\n");
         for (number, UninstallStep { why, run }) in self.steps.iter().enumerate() {
@@ -266,7 +279,10 @@ fn hand_back(
     if !alone.is_empty() {
         steps.push(step("Delete the BatchReleases that no Rollout owns.", alone));
     }
-    if !held.is_empty() || found.rollouts.iter().any(is_routing) {
+    if !held.is_empty()
+        || found.rollouts.iter().any(is_routing)
+        || !found.traffic_routings.is_empty()
+    {
         let run = format!("{sluice} install --uninstall-plan{}", namespace_flags(install));
         let why = "Wait until nothing is held: the operator has to run until then.";
         steps.push(step(why, vec![run]));

@@ -2,13 +2,12 @@
 
 use serde_json::Value;
 
-use crate::traffic::{Part, Router, canary_name, items, text};
+use crate::traffic::{Part, Router, items, text};
 
 /// Refuses the first policy for a routed port of the Service, if none covers that port of the canary.
-pub(super) fn uncovered(router: &Router<'_>, policies: &[Value]) -> Option<String> {
-    router.targets.http_route.as_ref()?;
+pub(in crate::traffic) fn uncovered(router: &Router<'_>, policies: &[Value]) -> Option<String> {
     let service = &router.targets.service;
-    let (canary, ports) = (canary_name(service), routed_ports(router));
+    let (canary, ports) = (router.targets.canary_service()?, routed_ports(router));
     let of_canary: Vec<&str> = policies.iter().flat_map(|it| sections(it, &canary)).collect();
     let lacks = |port: &str| !of_canary.iter().any(|section| covers(section, port));
     policies.iter().find_map(|policy| {
@@ -36,13 +35,15 @@ fn sections<'a>(policy: &'a Value, service: &str) -> Vec<&'a str> {
     all.filter(|it| names(it, policy, service)).map(|it| text(&it["sectionName"])).collect()
 }
 
-/// The names of the Service's ports that the route leads to.
+/// The names of the Service's ports that the routes lead to.
 fn routed_ports<'a>(router: &'a Router<'_>) -> Option<Vec<&'a str>> {
-    let (service, route) = (router.get(Part::Service)?, router.get(Part::HttpRoute)?);
+    let (service, _) = (router.get(Part::Service)?, router.gateway_routes().next()?);
     let is_routed = |port: &&Value| {
-        let mut backends =
-            items(&route["spec"]["rules"]).iter().flat_map(|it| items(&it["backendRefs"]));
-        backends.any(|it| names(it, route, &router.targets.service) && it["port"] == port["port"])
+        router.gateway_routes().any(|(_, route)| {
+            let mut backends =
+                items(&route["spec"]["rules"]).iter().flat_map(|it| items(&it["backendRefs"]));
+            backends.any(|it| names(it, route, &router.targets.service) && it["port"] == port["port"])
+        })
     };
     Some(
         items(&service["spec"]["ports"])

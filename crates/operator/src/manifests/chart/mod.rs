@@ -5,23 +5,27 @@
 
 mod values;
 
+use super::access::written;
 use super::{Install, OLDEST_KUBERNETES};
 use crate::flags::gates;
 use crate::permissions::{
-    AUTHORITY, ELECTION, NODES, OWNERSHIP, REGISTRATION, Rule, SERVED, traffic, traffic_lookups,
+    AUTHORITY, CUSTOM_VERBS, ELECTION, ISTIO, ISTIO_LOOKUPS, NODES, OWNERSHIP, REGISTRATION,
+    SERVED, TRAFFIC, TRAFFIC_LOOKUPS,
 };
+use resources::rollout::traffic::kinds::{HTTP_ROUTE, PROTECTED};
 use serde_json::{Value, json};
 use values::Setting;
 
 /// Each file's path in the repository, and its contents.
 pub(super) fn files(install: &Install) -> Vec<(String, String)> {
     let settings = values::settings(install);
-    let rules = |lists: &[&[Rule]]| lists.concat().iter().map(Rule::written).collect::<Vec<_>>();
     let operator = json!({
         "gates": gates::accepted().collect::<Vec<_>>(),
-        "clusterRules": rules(&[SERVED, NODES, REGISTRATION, OWNERSHIP]),
-        "trafficRules": rules(&[traffic(), traffic_lookups()]),
-        "ownRules": rules(&[ELECTION, AUTHORITY]),
+        "clusterRules": written(&[SERVED, NODES, REGISTRATION, OWNERSHIP]),
+        "trafficRules": written(&[TRAFFIC, TRAFFIC_LOOKUPS]),
+        "istioRules": written(&[ISTIO, ISTIO_LOOKUPS]),
+        "customVerbs": CUSTOM_VERBS,
+        "ownRules": written(&[ELECTION, AUTHORITY]),
     });
     let crds = resources::crd_manifests(resources::crds::WEBHOOK);
     let yaml = |text: String| format!("# Made by `cargo xtask generate`; do not edit.\n{text}");
@@ -97,5 +101,24 @@ fn schema(settings: &[Setting]) -> Value {
     }
     add("global", "object", "Set by a parent chart.");
     add("enabled", "boolean", "The usual condition in a parent chart.");
+    root["properties"]["trafficRouting"]["properties"]["customKinds"]["items"] = custom_kind();
     root
+}
+
+/// Accepts what `--custom-kind` does: no wildcard, and no group that scripts may not change.
+fn custom_kind() -> Value {
+    let protected = format!(r"(^|\.)({})$", PROTECTED.join("|").replace('.', r"\."));
+    json!({
+        "type": "object",
+        "additionalProperties": false,
+        "required": ["apiGroup", "resource"],
+        "properties": {
+            "apiGroup": {
+                "type": "string",
+                "pattern": r"^[a-z0-9-]+(\.[a-z0-9-]+)+$",
+                "anyOf": [{"not": {"pattern": protected}}, {"const": HTTP_ROUTE.group()}],
+            },
+            "resource": {"type": "string", "pattern": "^[a-z0-9-]+$"},
+        },
+    })
 }

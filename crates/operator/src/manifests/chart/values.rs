@@ -39,7 +39,17 @@ pub(super) fn settings(install: &Install) -> Vec<Setting> {
         (
             "trafficRouting.enabled",
             json!(false),
-            "Let the operator change Services, Ingresses and HTTPRoutes, for Rollouts with trafficRoutings.",
+            "Let the operator change Services, Ingresses, HTTPRoutes and GRPCRoutes, for trafficRoutings.",
+        ),
+        (
+            "trafficRouting.istio",
+            json!(false),
+            "Let it change those, and Istio's VirtualServices and DestinationRules.",
+        ),
+        (
+            "trafficRouting.customKinds",
+            json!([]),
+            "Let it change those, and these kinds by scripts, as `- {apiGroup: GROUP, resource: PLURAL}`.",
         ),
         (
             "clusterName",

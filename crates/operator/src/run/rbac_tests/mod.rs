@@ -2,7 +2,9 @@
 //! check that they allow exactly the requests that it makes.
 
 mod fixtures;
+mod kinds;
 mod play;
+mod shared;
 mod traffic;
 
 use self::fixtures::{budget, collection, rollout, steps, workload};
@@ -28,7 +30,8 @@ const BUDGETS: &str = "/apis/policy/v1/namespaces/shop/poddisruptionbudgets";
 
 const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
 /// The optional CRDs.
-const MAY_BE_MISSING: [&str; 6] = [
+const MAY_BE_MISSING: [&str; 7] = [
+    "trafficroutings.rollouts.kruise.io",
     "rolloutchecks.sluice.dev",
     "rollouts.rollouts.kruise.io",
     "batchreleases.rollouts.kruise.io",
@@ -73,6 +76,8 @@ impl Stage {
             image: "sluice".to_owned(),
             crds: false,
             traffic_routing: false,
+            istio: false,
+            custom_kinds: Vec::new(),
         };
         let authorizer = Authorizer::by(&install.manifests(), cluster.server().clone());
         let stage = Self { cluster, clock, install, authorizer, user };

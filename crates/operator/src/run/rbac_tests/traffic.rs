@@ -2,23 +2,25 @@
 
 use super::*;
 
-const ROLLOUT: &str = "/apis/rollouts.kruise.io/v1beta1/namespaces/shop/rollouts/web";
-const DEPLOYMENTS: &str = "/apis/apps/v1/namespaces/shop/deployments";
+pub(super) const ROLLOUT: &str = "/apis/rollouts.kruise.io/v1beta1/namespaces/shop/rollouts/web";
+pub(super) const DEPLOYMENTS: &str = "/apis/apps/v1/namespaces/shop/deployments";
 
 impl Stage {
-    /// A Deployment behind an Ingress and an HTTPRoute, with a held change.
+    /// A Deployment behind an Ingress, an HTTPRoute and a GRPCRoute, with a held change.
     async fn begin_routed_release(&self) {
         self.send("POST", DEPLOYMENTS, &workload("apps/v1", "Deployment", "web")).await;
         let mut rollout = steps("apps/v1", "Deployment", "web");
         let canary = &mut rollout["spec"]["strategy"]["canary"];
-        canary["trafficRoutings"] = json!([{"service": "web", "ingress": {"name": "web"}, "gateway": {"httpRouteName": "web"}}]);
+        canary["trafficRoutings"] = json!([{"service": "web", "ingress": {"name": "web"}, "gateway": {"httpRouteName": "web", "grpcRouteName": "web"}}]);
         let step = |traffic| json!({"replicas": 1, "traffic": traffic, "pause": {"duration": 5}});
         canary["steps"] = json!([step("10%"), step("30%"), {"replicas": "100%"}]);
         self.send("POST", STEPS, &rollout).await;
         // The operator waits for the CRD.
         tokio::time::sleep(Duration::from_secs(30)).await;
         self.send("POST", DEFINITIONS, &json!(simcluster::gateway::http_route_definition())).await;
-        self.send("POST", DEFINITIONS, &policy_definition()).await;
+        self.define("gateway.networking.k8s.io/v1", "GRPCRoute").await;
+        // A version before v1.
+        self.define("gateway.networking.k8s.io/v1alpha3", "BackendTLSPolicy").await;
         tokio::time::sleep(Duration::from_secs(300)).await;
         let backend = json!({"service": {"name": "web", "port": {"number": 80}}});
         let path = json!({"path": "/", "pathType": "Prefix", "backend": backend});
@@ -38,28 +40,41 @@ impl Stage {
                 "HTTPRoute",
                 json!({"rules": [{"backendRefs": [{"name": "web", "port": 80}]}]}),
             ),
+            (
+                "apis/gateway.networking.k8s.io/v1/namespaces/shop/grpcroutes",
+                "GRPCRoute",
+                json!({"rules": [{"backendRefs": [{"name": "web", "port": 80}]}]}),
+            ),
         ] {
             let version =
                 collection.split_once('/').unwrap().1.split_once("/namespaces").unwrap().0;
             let object = json!({"apiVersion": version, "kind": kind, "metadata": {"name": "web"}, "spec": spec});
             self.send("POST", &format!("/{collection}"), &object).await;
         }
+        self.hold_change().await;
+    }
+
+    pub(super) async fn hold_change(&self) {
         let change = json!({
             "metadata": {"annotations": {"rollouts.kruise.io/in-progressing": "{}"}},
             "spec": {"paused": true, "template": {"spec": {"containers": [{"name": "main", "image": "app:v2"}]}}},
         });
         self.send("PATCH", &format!("{DEPLOYMENTS}/web"), &change).await;
     }
-}
 
-/// BackendTLSPolicy, in a version before v1.
-fn policy_definition() -> Value {
-    let mut definition = json!(simcluster::gateway::http_route_definition());
-    definition["metadata"]["name"] = json!("backendtlspolicies.gateway.networking.k8s.io");
-    definition["spec"]["names"] =
-        json!({"kind": "BackendTLSPolicy", "plural": "backendtlspolicies"});
-    definition["spec"]["versions"][0]["name"] = json!("v1alpha3");
-    definition
+    /// Installs a CRD that accepts any fields.
+    pub(super) async fn define(&self, api_version: &str, kind: &str) {
+        let (group, version) = api_version.split_once('/').unwrap();
+        let plural = format!("{}s", kind.to_lowercase()).replace("cys", "cies");
+        let mut crd = json!(simcluster::gateway::http_route_definition());
+        crd["metadata"]["name"] = json!(format!("{plural}.{group}"));
+        let spec = &mut crd["spec"];
+        (spec["group"], spec["names"]) = (json!(group), json!({"kind": kind, "plural": plural}));
+        spec["versions"][0]["name"] = json!(version);
+        spec["versions"][0]["schema"]["openAPIV3Schema"] =
+            json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true});
+        self.send("POST", DEFINITIONS, &crd).await;
+    }
 }
 
 fn forbidden_lookups(rollout: &Value) -> usize {
@@ -67,12 +82,12 @@ fn forbidden_lookups(rollout: &Value) -> usize {
     warnings.filter(|it| it["reason"] == "LookupForbidden").count()
 }
 
-fn has_condition(rollout: &Value, field: &str, value: &str) -> bool {
+pub(super) fn has_condition(rollout: &Value, field: &str, value: &str) -> bool {
     let mut conditions = rollout["status"]["conditions"].as_array().into_iter().flatten();
     conditions.any(|it| it[field] == value && it["status"] == "True")
 }
 
-fn allow_routing(stage: &mut Stage) {
+pub(super) fn allow_routing(stage: &mut Stage) {
     stage.install.traffic_routing = true;
     stage.authorizer = Authorizer::by(&stage.install.manifests(), stage.cluster.server().clone());
 }
@@ -133,7 +148,7 @@ async fn without_the_rules_for_look_ups_a_release_warns_and_goes_on() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn with_them_each_finding_takes_the_share_back_until_it_is_gone() {
+async fn with_them_each_finding_blocks_until_it_is_gone() {
     let mut stage = Stage::set(HOME, None).await;
     allow_routing(&mut stage);
     let life = stage.begin();
@@ -167,7 +182,9 @@ async fn with_them_each_finding_takes_the_share_back_until_it_is_gone() {
         stage.send("POST", path, &object).await;
         tokio::time::sleep(Duration::from_secs(5)).await;
         let seen = stage.send("GET", ROLLOUT, &Value::Null).await;
-        assert!(has_condition(&seen, "reason", "CannotRoute") && share(&seen) == Some(0), "{seen}");
+        assert!(has_condition(&seen, "reason", "CannotRoute"), "{seen}");
+        // Only a broken script leaves the share as it is written.
+        assert_eq!(share(&seen).map(|it| it > 0), Some(object["kind"] == "ConfigMap"), "{seen}");
         assert!(seen["status"]["conditions"].to_string().contains(name), "{seen}");
         stage.send("DELETE", &format!("{path}/{name}"), &json!({})).await;
     }

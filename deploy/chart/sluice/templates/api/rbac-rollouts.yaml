@@ -38,10 +38,23 @@ rules:
 - {apiGroups: [apps], resources: [deployments], verbs: [delete]}
 - {apiGroups: [apps], resources: [replicasets], verbs: [patch]}
 - {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [get, list, patch]}
-{{- if (.Values.trafficRouting).enabled }}
+{{- with .Values.trafficRouting }}
+{{- if or .enabled .istio .customKinds }}
 - {apiGroups: [""], resources: [services], verbs: [get, patch, delete]}
 - {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [get, delete]}
-- {apiGroups: [gateway.networking.k8s.io], resources: [httproutes], verbs: [get, patch]}
+- {apiGroups: [gateway.networking.k8s.io], resources: [httproutes, grpcroutes], verbs: [get, patch]}
+- {apiGroups: [rollouts.kruise.io], resources: [trafficroutings], verbs: [get, patch]}
+- {apiGroups: [rollouts.kruise.io], resources: [trafficroutings/status], verbs: [patch]}
+{{- end }}
+{{- if .istio }}
+- {apiGroups: [networking.istio.io], resources: [virtualservices], verbs: [get, list, patch]}
+- {apiGroups: [networking.istio.io], resources: [destinationrules], verbs: [get, list, patch, delete]}
+{{- end }}
+{{- range .customKinds }}
+- apiGroups: [{{ quote .apiGroup }}]
+  resources: [{{ quote .resource }}]
+  verbs: [get, patch]
+{{- end }}
 {{- end }}
 {{- end }}
 {{- range $namespace := prepend $named .Values.api.namespace | toStrings | uniq }}

@@ -14,8 +14,18 @@ metadata:
   name: sluice
   labels: {{- include "sluice.labels" (list $ "operator") | nindent 4 }}
 rules: {{- toYaml $generated.clusterRules | nindent 0 }}
-{{- if (.Values.trafficRouting).enabled }}
+{{- with .Values.trafficRouting }}
+{{- if or .enabled .istio .customKinds }}
 {{- toYaml $generated.trafficRules | nindent 0 }}
+{{- end }}
+{{- if .istio }}
+{{- toYaml $generated.istioRules | nindent 0 }}
+{{- end }}
+{{- range .customKinds }}
+- apiGroups: [{{ quote .apiGroup }}]
+  resources: [{{ quote .resource }}]
+  verbs: {{ toJson $generated.customVerbs }}
+{{- end }}
 {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

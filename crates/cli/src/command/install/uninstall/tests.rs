@@ -9,6 +9,8 @@ fn install(only: Option<&str>) -> Install {
         image: "sluice".to_owned(),
         crds: only.is_none(),
         traffic_routing: false,
+        istio: false,
+        custom_kinds: Vec::new(),
     }
 }
 
@@ -47,7 +49,7 @@ fn a_held_workload_is_given_back_before_the_operator_goes() {
     let found = Inventory {
         workloads: vec![(Kind::Deployment, web), (Kind::Deployment, api)],
         rollouts: vec![rollout("web", false), rollout("api", true)],
-        releases: Vec::new(),
+        ..Inventory::default()
     };
     let plan = UninstallPlan::new(&found, &install(None), &Commands::default());
     assert_eq!(plan.rollouts, ["shop/web-rollout"]);
@@ -77,6 +79,9 @@ fn routes_are_restored_before_the_operator_goes() {
     let found = Inventory { rollouts: vec![ending], ..Inventory::default() };
     let says = ["shop/web-rollout has not restored its Services", "1. Wait until nothing is held"];
     check(&found, &install(None), &says);
+    let shared = json!({"metadata": {"namespace": "shop", "name": "lane"}});
+    let found = Inventory { traffic_routings: vec![shared], ..Inventory::default() };
+    check(&found, &install(None), &["TrafficRouting shop/lane has not restored", says[1]]);
 }
 
 #[test]
@@ -85,6 +90,7 @@ fn every_command_reaches_the_cluster_that_was_asked() {
         workloads: ["web", "api"].map(|name| (Kind::Deployment, workload(name, true))).into(),
         rollouts: vec![rollout("web", false)],
         releases: vec![rollout("db", false)],
+        ..Inventory::default()
     };
     let commands = Commands {
         program: Some("kubectl sluice"),

@@ -1,5 +1,8 @@
 //! Observing and writing Services and routes, in the embedded cluster.
 
+mod entries;
+mod kinds;
+
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -51,10 +54,12 @@ impl Stage {
         let guard = move |request: axum::extract::Request, next: Next| {
             let path = request.uri().path().to_owned();
             let hangs = path.ends_with("/backendtlspolicies") && hangs.load(Ordering::Relaxed);
-            let is_network =
-                ["/services", "/ingresses", "/httproutes"].iter().any(|it| path.contains(it));
+            let is_network = ["/services", "/ingresses", "/httproutes", "/mesh.example/"]
+                .iter()
+                .any(|it| path.contains(it));
+            let is_locked = path.ends_with("/services/locked");
             log.lock().unwrap().extend(is_network.then_some(path));
-            let is_refused = is_network && refuses.load(Ordering::Relaxed);
+            let is_refused = is_locked || (is_network && refuses.load(Ordering::Relaxed));
             async move {
                 let status = json!({"kind": "Status", "status": "Failure", "code": 403});
                 match is_refused {
@@ -171,9 +176,9 @@ impl Stage {
 
     /// Records a routing and carries it out, as a reconcile does.
     async fn route(&self, routing: &Routing) {
-        let targets = self.look("web").world.rollout.traffic.unwrap().targets;
+        let entries = self.look("web").world.rollout.traffic.unwrap().entries;
         let status = TrafficStatus {
-            targets: targets.clone(),
+            entries: entries.clone(),
             routing: routing.clone(),
             ..Default::default()
         };
@@ -184,7 +189,7 @@ impl Stage {
             self.send("PATCH", &format!("{ROLLOUTS}/web/status"), &status).await;
         }
         assert!(!self.network().in_sync);
-        let action = Action::Route(targets, routing.clone());
+        let action = Action::Route(entries, routing.clone());
         let mut report = act(&self.operator, &self.look("web"), &action, &|| Proceed::Yes).await;
         assert!(report.failed.is_none() && !report.unseen.is_empty(), "{report:?}");
         pass(1).await;

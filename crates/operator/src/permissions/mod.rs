@@ -7,12 +7,13 @@
 //! The operator also reads `/version` and discovery at startup. Every authenticated account may do
 //! that, so they are not listed.
 
-use std::sync::LazyLock;
+mod traffic;
 
+pub(crate) use self::traffic::custom_rule;
+pub use self::traffic::{CUSTOM_VERBS, ISTIO, ISTIO_LOOKUPS, TRAFFIC, TRAFFIC_LOOKUPS};
 use crate::{certificates, registration};
 use cluster::lease::elector;
 use resources::rollout::names::KRUISE_LEASE;
-use resources::rollout::traffic::kinds::CUSTOM;
 use serde_json::{Value, json};
 
 /// Verbs on one resource.
@@ -105,6 +106,20 @@ pub const SERVED: &[Rule] = &[
         verbs: &["patch"],
         name: None,
         why: "record the Pods of each step",
+    },
+    Rule {
+        group: "rollouts.kruise.io",
+        resource: "trafficroutings",
+        verbs: &["list", "watch", "patch"],
+        name: None,
+        why: "read the rule that several Rollouts share; set its finalizers",
+    },
+    Rule {
+        group: "rollouts.kruise.io",
+        resource: "trafficroutings/status",
+        verbs: &["update"],
+        name: None,
+        why: "record its Rollouts and routes, or the permission that is missing",
     },
     Rule {
         group: "sluice.dev",
@@ -264,71 +279,6 @@ pub const NODES: &[Rule] = &[Rule {
           `sluice.dev/update-by`",
 }];
 
-/// Rules for `trafficRoutings`, in every served namespace. They are optional, because whoever may write Services
-/// and routes can redirect any request.
-const TRAFFIC: &[Rule] = &[
-    Rule {
-        group: "",
-        resource: "services",
-        verbs: &["get", "list", "watch", "create", "patch", "delete"],
-        name: None,
-        why: "pin the stable Service to a revision; manage the canary Service",
-    },
-    Rule {
-        group: "networking.k8s.io",
-        resource: "ingresses",
-        verbs: &["get", "list", "watch", "create", "patch", "delete"],
-        name: None,
-        why: "read the user's Ingress; manage the canary Ingress",
-    },
-    Rule {
-        group: "gateway.networking.k8s.io",
-        resource: "httproutes",
-        verbs: &["get", "list", "watch", "patch"],
-        name: None,
-        why: "add the canary Service to a route, and restore the route",
-    },
-    Rule {
-        group: "gateway.networking.k8s.io",
-        resource: "backendtlspolicies",
-        verbs: &["list", "watch"],
-        name: None,
-        why: "refuse a share if a policy names the Service but not its canary",
-    },
-];
-
-/// The rules that go with [`TRAFFIC`] outside the served namespaces.
-const TRAFFIC_LOOKUPS: &[Rule] = &[
-    Rule {
-        group: "networking.k8s.io",
-        resource: "ingressclasses",
-        verbs: &["list", "watch"],
-        name: None,
-        why: "refuse a share if the Ingress's controller ignores canary annotations",
-    },
-    Rule {
-        group: "",
-        resource: "configmaps",
-        verbs: &["list", "watch"],
-        name: Some(objects::traffic::review::SCRIPTS),
-        why: "refuse a share if OpenKruise Rollouts had a team's script for the Ingress's class",
-    },
-    Rule {
-        group: "apiextensions.k8s.io",
-        resource: "customresourcedefinitions",
-        verbs: &["list", "watch"],
-        name: Some("httproutes.gateway.networking.k8s.io"),
-        why: "notice when Gateway API is installed",
-    },
-    Rule {
-        group: "apiextensions.k8s.io",
-        resource: "customresourcedefinitions",
-        verbs: &["list", "watch"],
-        name: Some("backendtlspolicies.gateway.networking.k8s.io"),
-        why: "the same",
-    },
-];
-
 /// Rules for leader election, in the operator's own namespace.
 pub const ELECTION: &[Rule] = &[
     Rule {
@@ -406,6 +356,13 @@ pub const REGISTRATION: &[Rule] = &[
         group: "apiextensions.k8s.io",
         resource: "customresourcedefinitions",
         verbs: &["list", "watch"],
+        name: Some("trafficroutings.rollouts.kruise.io"),
+        why: "the same",
+    },
+    Rule {
+        group: "apiextensions.k8s.io",
+        resource: "customresourcedefinitions",
+        verbs: &["list", "watch"],
         name: Some("clonesets.apps.kruise.io"),
         why: "notice when Kruise is installed",
     },
@@ -450,36 +407,6 @@ pub const OWNERSHIP: &[Rule] = &[
     },
 ];
 
-/// The rules for traffic routing, with those for each kind of `customNetworkRefs`.
-pub fn traffic() -> &'static [Rule] {
-    static RULES: LazyLock<Vec<Rule>> = LazyLock::new(|| {
-        let custom = CUSTOM.iter().map(|kind| Rule {
-            group: kind.group(),
-            resource: kind.plural,
-            verbs: &["get", "list", "watch", "patch"],
-            name: None,
-            why: "route a share, and restore the object",
-        });
-        TRAFFIC.iter().copied().chain(custom).collect()
-    });
-    &RULES
-}
-
-/// The rules that go with [`traffic`] outside the served namespaces.
-pub fn traffic_lookups() -> &'static [Rule] {
-    static RULES: LazyLock<Vec<Rule>> = LazyLock::new(|| {
-        let custom = CUSTOM.iter().filter_map(|kind| kind.definition).map(|name| Rule {
-            group: "apiextensions.k8s.io",
-            resource: "customresourcedefinitions",
-            verbs: &["list", "watch"],
-            name: Some(name),
-            why: "notice when the kind is installed",
-        });
-        TRAFFIC_LOOKUPS.iter().copied().chain(custom).collect()
-    });
-    &RULES
-}
-
 impl Rule {
     /// An item of `rules` of a Role or ClusterRole.
     pub(crate) fn written(&self) -> Value {
@@ -504,8 +431,10 @@ mod tests {
         for rule in [
             SERVED,
             NODES,
-            traffic(),
-            traffic_lookups(),
+            TRAFFIC,
+            TRAFFIC_LOOKUPS,
+            ISTIO,
+            ISTIO_LOOKUPS,
             ELECTION,
             AUTHORITY,
             REGISTRATION,
@@ -516,6 +445,13 @@ mod tests {
             let all = |word: &str| word.contains('*');
             assert!(!all(rule.group) && !all(rule.resource), "{rule:?}");
             assert!(!rule.verbs.iter().any(|verb| all(verb)), "{rule:?}");
+        }
+    }
+
+    #[test]
+    fn no_rollout_can_route_through_a_kind_that_is_granted_for_another_purpose() {
+        for rule in [SERVED, NODES, ELECTION, AUTHORITY, REGISTRATION, OWNERSHIP].concat() {
+            assert!(resources::rollout::traffic::kinds::is_protected(rule.group), "{rule:?}");
         }
     }
 }
