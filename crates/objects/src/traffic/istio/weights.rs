@@ -150,13 +150,18 @@ fn pair(all: &mut Vec<Value>, canaries: Vec<(&Sides, Value)>) -> Vec<u64> {
 
 /// Returns to the user's scale, in which an edited weight is taken to be already.
 fn unscale(all: &mut [Value], moved: &[u64], recorded: &[Weight]) {
-    let (count, mut unused) = (all.len(), Vec::from_iter(recorded));
+    let (count, mut unused) = (all.len(), Vec::from_iter(recorded.iter().enumerate()));
     let any_serves = all.iter().any(|it| of(it) > 0);
     for (at, (to, moved)) in all.iter_mut().zip(moved).enumerate() {
-        let same = unused.iter().position(|it| it.destination == to["destination"]);
-        let in_place = recorded.get(at).filter(|_| recorded.len() == count);
         let (kept, whole) = (of(to), of(to) + moved);
-        match same.map(|it| unused.remove(it)).or(in_place) {
+        // An edit may have moved a destination, or made it equal to another.
+        let likeness = |(place, was): &(usize, &Weight)| {
+            let is_same = was.destination == to["destination"];
+            let is_in_place = *place == at && recorded.len() == count;
+            (is_same || is_in_place).then_some((was.kept == kept, is_same, is_in_place))
+        };
+        let best = unused.iter().enumerate().filter_map(|(at, it)| Some((likeness(it)?, at))).max();
+        match best.map(|(_, at)| unused.remove(at).1) {
             // A destination that was alone needs its weight beside a new one.
             Some(_) if recorded.len() == 1 && count > 1 => set(to, Some(whole)),
             Some(was) if count == 1 || was.kept == kept || was.kept + was.moved == whole => {

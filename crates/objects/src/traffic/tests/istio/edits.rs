@@ -38,6 +38,7 @@ fn edited_destinations_stay_and_the_others_return() {
         ("web=10 other=90", "web=30 other=70 web-canary=2", "web=30 other=70"),
         ("web=10 other=90", "web=0 other=100 web-canary=2", "web=0 other=100"),
         ("web=1 other=2", "other=200 web=80 web-canary=20", "other=2 web=1"),
+        ("a=2 web=1 b=3", "b=200 web=80 b=300 web-canary=20", "b=2 web=1 b=3"),
         ("web=10 other=90", "web=8 other=90", "web=8 other=90"),
     ] {
         let mut site = simple(own).at_first_step();
