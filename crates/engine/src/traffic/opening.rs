@@ -11,9 +11,24 @@ impl Routes<'_> {
         let Some(network) = self.network else { return };
         let works = network.refusal.is_none() && !network.looking_up;
         let begins = network.problem.is_none() && (works || has_new_pods);
-        if self.routing().pin.is_none() && (begins || self.record().is_some()) {
+        if self.routing().pin.is_some() || !(begins || self.record().is_some()) {
+            return;
+        }
+        if self.uses_subsets() && pods.label.is_some() && self.routing().canary.is_none() {
+            self.set(|routing| routing.canary = Some(CanaryPods::All));
+        } else if !self.awaits_subsets() {
             self.set(|routing| routing.pin = pods.label);
         }
+    }
+
+    /// Without a canary Service, the pin is a subset that the routes name. It comes and goes with the canary's.
+    pub(crate) fn uses_subsets(&self) -> bool {
+        self.entries().iter().any(|it| it.canary_service().is_none())
+    }
+
+    /// Whether the proxies may not know the subsets yet.
+    pub(crate) fn awaits_subsets(&self) -> bool {
+        self.uses_subsets() && self.routing().canary == Some(CanaryPods::All) && !self.is_settled()
     }
 
     pub(crate) fn unpin(&mut self) {
@@ -89,7 +104,7 @@ impl Routes<'_> {
     /// Takes the share from a canary Service without ready Pods, and returns whether it did.
     pub(crate) fn close_empty_canary(&mut self) -> bool {
         let Routing { canary, split, .. } = self.routing();
-        let closes = self.network.is_some_and(|it| !it.blind)
+        let closes = self.visible().next().is_some()
             && canary.is_none_or(|pods| self.canary_pods(&pods) == 0)
             && split.is_some_and(|it| it != Split::CLOSED);
         if closes {
@@ -100,9 +115,11 @@ impl Routes<'_> {
 
     /// Removes a pin that keeps out every ready Pod, and returns whether it did.
     pub(crate) fn unpin_empty_stable(&mut self) -> bool {
-        let Some((pin, network)) = self.routing().pin.zip(self.network) else { return false };
-        let pods = self.stable_pods(&pin);
-        let unpins = pods.stable == 0 && pods.others + network.other_pods > 0;
+        let Some(pin) = self.routing().pin else { return false };
+        let unpins = self.visible().any(|entry| {
+            let pods = StablePods::of(entry, &pin);
+            pods.stable == 0 && pods.others + entry.other_pods > 0
+        });
         if unpins {
             self.unpin();
         }

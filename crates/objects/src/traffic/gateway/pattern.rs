@@ -7,10 +7,10 @@ use regex_syntax::hir::Look;
 use regex_syntax::hir::literal::Extractor;
 
 #[derive(Debug)]
-pub(super) struct Pattern<'a> {
+pub(in crate::traffic) struct Pattern<'a> {
     source: &'a str,
     /// Every value that fits begins with one of them.
-    pub(super) starts: Vec<Start>,
+    pub(in crate::traffic) starts: Vec<Start>,
     /// Whether `starts` rests on taking a path's leading slash for a `^`.
     pub(super) lacks_anchor: bool,
     /// To search, and to match the whole. Compiling is slow and seldom needed.
@@ -18,8 +18,8 @@ pub(super) struct Pattern<'a> {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Start {
-    pub(super) text: String,
+pub(in crate::traffic) struct Start {
+    pub(in crate::traffic) text: String,
     /// Whether nothing can follow.
     pub(super) is_whole: bool,
 }
@@ -32,7 +32,7 @@ impl Start {
 }
 
 impl<'a> Pattern<'a> {
-    pub(super) fn new(source: &'a str, is_path: bool) -> Self {
+    pub(in crate::traffic) fn new(source: &'a str, is_path: bool) -> Self {
         let known = starts(source).filter(|(starts, lacks_anchor)| {
             !*lacks_anchor || (is_path && starts.iter().all(|it| it.text.starts_with('/')))
         });
@@ -41,7 +41,7 @@ impl<'a> Pattern<'a> {
     }
 
     /// Whether the value fits; `None` if that depends on the Gateway.
-    pub(super) fn accepts(&self, value: &str) -> Option<bool> {
+    pub(in crate::traffic) fn accepts(&self, value: &str) -> Option<bool> {
         if !self.starts.iter().any(|it| value.starts_with(&it.text)) {
             return Some(false);
         }

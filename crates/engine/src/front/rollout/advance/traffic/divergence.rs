@@ -61,7 +61,7 @@ fn cause(
         Divergence::AbandonedPods
     } else if ready == 0 {
         Divergence::StableDown { service }
-    } else if now.pin.is_none() {
+    } else if now.pin.is_none() && !cx.routes.awaits_subsets() {
         Divergence::TooFewStablePods { service, ready, replicas: workload.replicas }
     } else if canary_is_down && share.abandoned == 0 {
         Divergence::CanaryDown
