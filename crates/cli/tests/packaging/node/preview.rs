@@ -28,7 +28,7 @@ pub(super) fn switch_under_load(shell: &Shell) {
     await_tags(shell, "shop", "3 3");
     assert_eq!(live_answers(shell), ["v1", "v2", "v1", "v3"]);
     assert_eq!(services(shell), before);
-    print!("requests to shop: {}", shell.run("kubectl logs shoppers -c live | uniq -c | xargs"));
+    println!("requests to shop: {}", shell.run("kubectl logs shoppers -c live | uniq -c | xargs"));
     shell.run("kubectl delete pod shoppers --wait=false");
 }
 

@@ -3,7 +3,7 @@
 use engine::front::Style;
 use engine::front::rollout::{RolloutInput, Status};
 use engine::traffic::{
-    CanaryPods, IngressClass, IngressTarget, Routing, Split, Targets, TrafficStatus,
+    CanaryPods, CanaryService, GatewayRoute, IngressClass, IngressTarget, Routing, Split, Targets, TrafficStatus,
 };
 use resources::rollout::engine::rollout::{engine_rollout, engine_rollout_status, rollout_status};
 use resources::rollout::{
@@ -87,7 +87,7 @@ fn each_step_gets_its_split() {
     let split = |weight, rules_of| Some(Split { weight, rules_of });
     let expect = [split(None, Some(1)), split(Some(5), Some(2)), split(Some(20), None), None];
     assert_eq!(spec.steps, expect);
-    assert_eq!((spec.grace.as_secs(), spec.targets.http_route.as_deref()), (3, Some("shop")));
+    assert_eq!((spec.grace.as_secs(), spec.entries[0].http_route.as_deref()), (3, Some("shop")));
     let rules = |step| traffic::rules(&typed(&object), step);
     let filled = json!([{"headers": [{"name": "user", "value": "beta", "type": "Exact"}]}]);
     assert_eq!((json!(rules(1).matches), json!(rules(2).header_changes)), (filled, mark));
@@ -105,8 +105,10 @@ fn a_weight_is_the_share_and_sizes_a_step_without_replicas() {
     assert_eq!(StepPlan::of_rollout(&typed(&object).spec).unwrap().targets(10), [1, 8]);
     let spec = read.traffic.unwrap();
     assert_eq!(spec.steps, [Some(Split::share(5)), Some(Split::share(80))]);
-    assert_eq!(spec.targets.ingress.unwrap().class, IngressClass::Nginx);
-    for weight in [0, 101] {
+    assert_eq!(spec.entries[0].ingress.as_ref().unwrap().class(), Some(IngressClass::Nginx));
+    object["spec"]["strategy"]["canary"]["steps"] = json!([{"weight": 0, "replicas": 1}]);
+    assert_eq!(accept(&object).traffic.unwrap().steps, [Some(Split::CLOSED)]);
+    for weight in [-1, 101] {
         object["spec"]["strategy"]["canary"]["steps"] = json!([{"weight": weight, "replicas": 1}]);
         assert_eq!(errors(&object, None)[0].path, "spec.strategy.canary.steps[0].weight");
     }
@@ -125,7 +127,6 @@ fn a_wrong_entry_is_refused() {
         ("service", json!("a/b"), ".service", "is not the name of a Service"),
         ("service", json!("s".repeat(57)), ".service", "more than 63 characters"),
         ("gracePeriodSeconds", json!(-1), "Seconds", "GracePeriodSeconds cannot be negative"),
-        ("gateway", json!(null), "trafficRoutings[0]", "TrafficRoutings are not set"),
         ("gateway", json!({}), ".httpRouteName", "must set the name of HTTPRoute"),
         ("gateway", json!("shop"), ".gateway", "must be a map"),
         ("ingress", json!({}), ".ingress.name", "TrafficRouting.Ingress.Ingress cannot be empty"),
@@ -134,31 +135,34 @@ fn a_wrong_entry_is_refused() {
         assert!(!refuse(&with(key, value), path, words));
     }
     let two = json!({"trafficRoutings": [gateway(), gateway()], "steps": [{"replicas": 1}]});
-    refuse(&rollout(&json!({"canary": two})), ".canary", "only support single TrafficRouting.");
+    refuse(&rollout(&json!({"canary": two})), "trafficRoutings[1]", "name that only once");
 }
 
 #[test]
-fn what_is_not_served_names_gateway_api() {
-    let steps = json!([{"replicas": 1, "traffic": "5%"}]);
-    let istio = json!({"service": "web", "customNetworkRefs": [
-        {"apiVersion": "networking.istio.io/v1", "kind": "VirtualService", "name": "web"},
-    ]});
-    let with = |key: &str, value: Value| {
-        let mut object = routed(&gateway(), &steps);
-        object["spec"]["strategy"]["canary"][key] = value;
+fn a_traffic_routing_is_named_in_the_rollouts_own_namespace() {
+    let named = |field: &str, annotation: &str| {
+        let mut object = rollout(&json!({"canary": {"steps": [{"replicas": 1}], "trafficRoutingRef": field}}));
+        object["metadata"]["annotations"] = json!({"rollouts.kruise.io/trafficrouting": annotation});
         object
     };
-    let mut annotated = with("trafficRoutingRef", json!(""));
-    accept(&annotated);
-    annotated["metadata"]["annotations"] = json!({"rollouts.kruise.io/trafficrouting": "shared"});
-    for (object, path) in [
-        (routed(&istio, &steps), ".customNetworkRefs"),
-        (routed(&ingress("aws-alb"), &steps), ".ingress.classType"),
-        (with("trafficRoutingRef", json!("shared")), ".trafficRoutingRef"),
-        (with("disableGenerateCanaryService", json!(true)), ".disableGenerateCanaryService"),
-        (annotated, "/trafficrouting"),
-    ] {
-        assert!(refuse(&object, path, "route through Gateway API"));
+    accept(&named("lane", ""));
+    accept(&named("", "lane"));
+    refuse(&named("shop/lane", ""), ".trafficRoutingRef", "in this namespace");
+    refuse(&named("", "shop/lane"), "/trafficrouting", "in this namespace");
+}
+
+#[test]
+fn only_custom_references_route_without_a_canary_service() {
+    let without = |entry: &Value| {
+        let mut object = routed(entry, &json!([{"replicas": 1, "traffic": "5%"}]));
+        object["spec"]["strategy"]["canary"]["disableGenerateCanaryService"] = json!(true);
+        object
+    };
+    accept(&without(&json!({"service": "web", "customNetworkRefs": [
+        {"apiVersion": "networking.istio.io/v1", "kind": "VirtualService", "name": "web"},
+    ]})));
+    for entry in [gateway(), ingress("nginx")] {
+        refuse(&without(&entry), ".disableGenerateCanaryService", "no way to the new Pods");
     }
 }
 
@@ -288,25 +292,34 @@ fn the_release_moves_to_the_status_field_of_the_style() {
 
 #[test]
 fn every_routing_comes_back_from_the_status() {
-    let ingress = Some(IngressTarget { name: "shop".into(), class: IngressClass::AliyunAlb });
+    let ingress = Some(IngressTarget::new("shop", "aliyun-alb"));
     let targets = Targets {
         service: "web".into(),
         ingress,
         http_route: Some("route".into()),
-        references: Vec::new(),
+        ..Targets::default()
     };
-    let mut all = vec![TrafficStatus::default()];
+    let second = Targets {
+        service: "admin".into(),
+        canary: CanaryService::Preview("next".into()),
+        ingress: Some(IngressTarget { is_repeated: true, ..IngressTarget::new("shop", "own") }),
+        grpc_route: Some("route".into()),
+        ..Targets::default()
+    };
+    let generations = [(GatewayRoute::Http("route".into()), 7), (GatewayRoute::Grpc("route".into()), 2)];
+    let entries = vec![Targets { canary: CanaryService::Disabled, ..Targets::default() }];
+    let mut all = vec![TrafficStatus { entries, ..TrafficStatus::default() }];
     let splits = [(None, None), (Some(0), None), (None, Some(2)), (Some(100), Some(1))];
     for split in splits.map(|(weight, rules_of)| Some(Split { weight, rules_of })) {
         for canary in [None, Some(CanaryPods::All), Some(CanaryPods::Revision("v2".into()))] {
             let routing = Routing { pin: Some("v1".into()), canary, split };
             let applied = "2026-01-01T00:00:00.123456789Z".parse().ok();
             all.push(TrafficStatus {
-                targets: targets.clone(),
+                entries: vec![targets.clone(), second.clone()],
                 routing,
                 applied,
                 unconfirmed_since: applied,
-                route_generation: Some(7),
+                route_generations: generations.clone().into(),
             });
         }
     }
@@ -325,6 +338,41 @@ fn matches_override_the_share_in_an_http_route_but_not_in_an_ingress() {
         let spec = traffic::read(&typed(&routed(&routing, &steps))).unwrap().unwrap();
         assert_eq!(spec.steps[0], Some(Split { weight, rules_of: Some(1) }));
     }
+}
+
+#[test]
+fn entries_may_share_objects_but_not_undo_each_other() {
+    let with = |second: Value| {
+        let steps = json!([{"replicas": 1, "traffic": "5%"}]);
+        rollout(&json!({"canary": {"trafficRoutings": [gateway(), second], "steps": steps}}))
+    };
+    let route = json!({"grpcRouteName": "shop"});
+    let spec = accept(&with(json!({"service": "web", "gateway": route, "gracePeriodSeconds": 9})));
+    assert_eq!(spec.traffic.map(|it| (it.entries.len(), it.grace.as_secs())), Some((2, 9)));
+    for (service, preview, words) in [
+        ("web", "next", "with another previewService"),
+        ("web-canary", "", "needs Service web-canary"),
+        ("admin", "web", "needs Service web,"),
+    ] {
+        let second = json!({"service": service, "previewService": preview, "gateway": route});
+        refuse(&with(second), "trafficRoutings[1]", words);
+    }
+}
+
+#[test]
+fn a_grpc_route_takes_only_paths_that_name_a_service_or_a_method() {
+    let entry = json!({"service": "web", "gateway": {"grpcRouteName": "shop"}});
+    let with = |found: Value| routed(&entry, &json!([{"replicas": 1, "matches": [found]}]));
+    let path = |kind: &str, value: &str| with(json!({"path": {"type": kind, "value": value}}));
+    for value in ["/a.v1.B", "/a.B/", "/B/Get_2"] {
+        accept(&path("PathPrefix", value));
+    }
+    let prefixes = ["/a/b/c", "/a.", "//Get", "/a-b", "/1a", "/a/b.c"].map(|it| ("PathPrefix", it));
+    let others = [("Exact", "/a.B"), ("Exact", "/a.B/"), ("RegularExpression", "/a/B")];
+    for (kind, value) in prefixes.into_iter().chain(others) {
+        refuse(&path(kind, value), "matches[0].path", "matches a service or a method");
+    }
+    refuse(&with(json!({"queryParams": [{"name": "a", "value": "b"}]})), "queryParams", "GRPCRoute");
 }
 
 fn refuses_update(before: &Value, after: &Value) -> bool {
@@ -366,7 +414,7 @@ fn what_a_class_drops_is_refused_only_when_it_is_written() {
 fn the_default_class_can_be_named_in_mid_release() {
     let steps = json!([{"replicas": 1, "traffic": "5%"}]);
     let mut before = routed(&json!({"service": "web", "ingress": {"name": "shop"}}), &steps);
-    assert!(!traffic::names_class(&typed(&convert(&before, Version::V1alpha1).unwrap())));
+    assert!(!traffic::names_class(&typed(&convert(&before, Version::V1alpha1).unwrap()), "shop"));
     before["status"] = json!({"phase": "Progressing"});
     assert!(!refuses_update(&before, &routed(&ingress("nginx"), &steps)));
     assert!(refuses_update(&before, &routed(&ingress("mse"), &steps)));

@@ -69,7 +69,7 @@ fn some_things_stay_in_the_midst_of_a_release() {
 
 #[test]
 fn what_was_wrong_before_does_not_hold_up_an_update() {
-    let stored = with(beta(), "/spec/strategy/canary/trafficRoutings", json!([{"service": "web"}]));
+    let stored = with(beta(), "/spec/strategy/canary/trafficRoutings", json!([{"service": "a/b"}]));
     let check = |after: Value, expect: &[&str]| {
         let context = ValidationContext { before: Some(&stored), ..ValidationContext::default() };
         let paths: Vec<String> =
