@@ -105,6 +105,20 @@ rules:
   verbs:
   - patch
 - apiGroups:
+  - rollouts.kruise.io
+  resources:
+  - trafficroutings
+  verbs:
+  - list
+  - watch
+  - patch
+- apiGroups:
+  - rollouts.kruise.io
+  resources:
+  - trafficroutings/status
+  verbs:
+  - update
+- apiGroups:
   - sluice.dev
   resources:
   - rolloutchecks
@@ -316,6 +330,15 @@ rules:
   - apiextensions.k8s.io
   resourceNames:
   - rolloutchecks.sluice.dev
+  resources:
+  - customresourcedefinitions
+  verbs:
+  - list
+  - watch
+- apiGroups:
+  - apiextensions.k8s.io
+  resourceNames:
+  - trafficroutings.rollouts.kruise.io
   resources:
   - customresourcedefinitions
   verbs:

@@ -135,10 +135,10 @@ spec:
                         maxItems: 50
                         type: array
                       trafficRoutingRef:
-                        description: Name of a TrafficRouting. Not supported; use trafficRoutings.
+                        description: Name of a TrafficRouting in this namespace, whose routes apply during a release.
                         type: string
                       trafficRoutings:
-                        description: "One entry: the Service, with gateway.httpRouteName or ingress.name and ingress.classType."
+                        description: "Each entry is a Service, alone or with its routes: gateway, ingress or customNetworkRefs."
                         items:
                           properties:
                             gracePeriodSeconds:
@@ -227,10 +227,10 @@ spec:
                         maxItems: 50
                         type: array
                       trafficRoutingRef:
-                        description: Name of a TrafficRouting. Not supported; use trafficRoutings.
+                        description: Name of a TrafficRouting in this namespace, whose routes apply during a release.
                         type: string
                       trafficRoutings:
-                        description: "One entry: the Service, with gateway.httpRouteName or ingress.name and ingress.classType."
+                        description: "Each entry is a Service, alone or with its routes: gateway, ingress or customNetworkRefs."
                         items:
                           properties:
                             gracePeriodSeconds:
@@ -849,6 +849,29 @@ spec:
                   The changeID that was last seen while a revision is rejected. Another one that
                   a person writes retries it.
                 type: string
+              sharedRouting:
+                description: >-
+                  The release's part in a TrafficRouting. Unset once its routes have left the new
+                  Pods.
+                properties:
+                  leaving:
+                    description: Whether the release waits for the routes to leave its new Pods.
+                    type: boolean
+                  name:
+                    description: The TrafficRouting.
+                    type: string
+                  notes:
+                    description: What the TrafficRouting says of its routes.
+                    items:
+                      type: string
+                    type: array
+                  revision:
+                    description: The revision label of the new Pods, once they should get requests.
+                    type: string
+                  routed:
+                    description: Whether a route may lead to the new Pods.
+                    type: boolean
+                type: object
               slackMessage:
                 description: The Slack message that is edited as the release goes on.
                 properties:
@@ -953,6 +976,13 @@ spec:
                   canaryRevision:
                     description: The revision that the canary Service selects.
                     type: string
+                  grpcRoute:
+                    description: The GRPCRoute that leads to it.
+                    type: string
+                  grpcRouteGeneration:
+                    description: The same for the GRPCRoute.
+                    format: int64
+                    type: integer
                   httpRoute:
                     description: The HTTPRoute that leads to it.
                     type: string
@@ -962,8 +992,65 @@ spec:
                   ingressClass:
                     description: The classType of that Ingress.
                     type: string
+                  moreEntries:
+                    description: The entries of trafficRoutings after the first.
+                    items:
+                      description: A Service and its routes.
+                      properties:
+                        grpcRoute:
+                          description: The GRPCRoute that leads to it.
+                          type: string
+                        grpcRouteGeneration:
+                          description: The same for the GRPCRoute.
+                          format: int64
+                          type: integer
+                        httpRoute:
+                          description: The HTTPRoute that leads to it.
+                          type: string
+                        ingress:
+                          description: The Ingress that leads to it.
+                          type: string
+                        ingressClass:
+                          description: The classType of that Ingress.
+                          type: string
+                        previewService:
+                          description: The user's own Service for the new Pods.
+                          type: string
+                        references:
+                          description: The objects of customNetworkRefs.
+                          items:
+                            description: An object that routes requests.
+                            properties:
+                              apiVersion:
+                                description: Its apiVersion.
+                                type: string
+                              kind:
+                                description: Its kind.
+                                type: string
+                              name:
+                                description: Its name.
+                                type: string
+                            type: object
+                          type: array
+                        routeGeneration:
+                          description: >-
+                            The HTTPRoute's generation before the release changed it. A status of an older
+                            one is ignored.
+                          format: int64
+                          type: integer
+                        service:
+                          description: The stable Service.
+                          type: string
+                        withoutCanaryService:
+                          description: Set if the new Pods have no Service of their own.
+                          type: boolean
+                      type: object
+                    type: array
                   pinnedRevision:
                     description: The only revision that the stable Service selects.
+                    type: string
+                  previewService:
+                    description: The user's own Service for the new Pods.
                     type: string
                   references:
                     description: The objects of customNetworkRefs.
@@ -1006,6 +1093,9 @@ spec:
                     description: Percent of the requests that go to the canary Service.
                     format: int32
                     type: integer
+                  withoutCanaryService:
+                    description: Set if the new Pods have no Service of their own.
+                    type: boolean
                 type: object
               trafficShare:
                 description: >-
@@ -1205,10 +1295,10 @@ spec:
                         maxItems: 50
                         type: array
                       trafficRoutingRef:
-                        description: Name of a TrafficRouting. Not supported; use trafficRoutings.
+                        description: Name of a TrafficRouting in this namespace, whose routes apply during a release.
                         type: string
                       trafficRoutings:
-                        description: "One entry: the Service, with gateway.httpRouteName or ingress.name and ingress.classType."
+                        description: "Each entry is a Service, alone or with its routes: gateway, ingress or customNetworkRefs."
                         items:
                           properties:
                             gracePeriodSeconds:
@@ -1292,7 +1382,7 @@ spec:
                             rule: has(self.replicas) || has(self.weight)
                         type: array
                       trafficRoutings:
-                        description: "One entry: the Service, with gateway.httpRouteName or ingress.name and ingress.classType."
+                        description: "Each entry is a Service, alone or with its routes: gateway, ingress or customNetworkRefs."
                         items:
                           properties:
                             gracePeriodSeconds:
@@ -1883,6 +1973,29 @@ spec:
                   The changeID that was last seen while a revision is rejected. Another one that
                   a person writes retries it.
                 type: string
+              sharedRouting:
+                description: >-
+                  The release's part in a TrafficRouting. Unset once its routes have left the new
+                  Pods.
+                properties:
+                  leaving:
+                    description: Whether the release waits for the routes to leave its new Pods.
+                    type: boolean
+                  name:
+                    description: The TrafficRouting.
+                    type: string
+                  notes:
+                    description: What the TrafficRouting says of its routes.
+                    items:
+                      type: string
+                    type: array
+                  revision:
+                    description: The revision label of the new Pods, once they should get requests.
+                    type: string
+                  routed:
+                    description: Whether a route may lead to the new Pods.
+                    type: boolean
+                type: object
               slackMessage:
                 description: The Slack message that is edited as the release goes on.
                 properties:
@@ -1987,6 +2100,13 @@ spec:
                   canaryRevision:
                     description: The revision that the canary Service selects.
                     type: string
+                  grpcRoute:
+                    description: The GRPCRoute that leads to it.
+                    type: string
+                  grpcRouteGeneration:
+                    description: The same for the GRPCRoute.
+                    format: int64
+                    type: integer
                   httpRoute:
                     description: The HTTPRoute that leads to it.
                     type: string
@@ -1996,8 +2116,65 @@ spec:
                   ingressClass:
                     description: The classType of that Ingress.
                     type: string
+                  moreEntries:
+                    description: The entries of trafficRoutings after the first.
+                    items:
+                      description: A Service and its routes.
+                      properties:
+                        grpcRoute:
+                          description: The GRPCRoute that leads to it.
+                          type: string
+                        grpcRouteGeneration:
+                          description: The same for the GRPCRoute.
+                          format: int64
+                          type: integer
+                        httpRoute:
+                          description: The HTTPRoute that leads to it.
+                          type: string
+                        ingress:
+                          description: The Ingress that leads to it.
+                          type: string
+                        ingressClass:
+                          description: The classType of that Ingress.
+                          type: string
+                        previewService:
+                          description: The user's own Service for the new Pods.
+                          type: string
+                        references:
+                          description: The objects of customNetworkRefs.
+                          items:
+                            description: An object that routes requests.
+                            properties:
+                              apiVersion:
+                                description: Its apiVersion.
+                                type: string
+                              kind:
+                                description: Its kind.
+                                type: string
+                              name:
+                                description: Its name.
+                                type: string
+                            type: object
+                          type: array
+                        routeGeneration:
+                          description: >-
+                            The HTTPRoute's generation before the release changed it. A status of an older
+                            one is ignored.
+                          format: int64
+                          type: integer
+                        service:
+                          description: The stable Service.
+                          type: string
+                        withoutCanaryService:
+                          description: Set if the new Pods have no Service of their own.
+                          type: boolean
+                      type: object
+                    type: array
                   pinnedRevision:
                     description: The only revision that the stable Service selects.
+                    type: string
+                  previewService:
+                    description: The user's own Service for the new Pods.
                     type: string
                   references:
                     description: The objects of customNetworkRefs.
@@ -2040,6 +2217,9 @@ spec:
                     description: Percent of the requests that go to the canary Service.
                     format: int32
                     type: integer
+                  withoutCanaryService:
+                    description: Set if the new Pods have no Service of their own.
+                    type: boolean
                 type: object
               trafficShare:
                 description: >-

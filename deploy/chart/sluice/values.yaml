@@ -22,8 +22,12 @@ rollout:
   featureGates: ""
 
 trafficRouting:
-  # Let the operator change Services, Ingresses and HTTPRoutes, for Rollouts with trafficRoutings.
+  # Let the operator change Services, Ingresses, HTTPRoutes and GRPCRoutes, for trafficRoutings.
   enabled: false
+  # Let it change those, and Istio's VirtualServices and DestinationRules.
+  istio: false
+  # Let it change those, and these kinds by scripts, as `- {apiGroup: GROUP, resource: PLURAL}`.
+  customKinds: []
 
 # This cluster's name in Slack, callbacks, checks and bedrock.yaml.
 clusterName: ""

@@ -73,6 +73,20 @@ clusterRules:
   verbs:
   - patch
 - apiGroups:
+  - rollouts.kruise.io
+  resources:
+  - trafficroutings
+  verbs:
+  - list
+  - watch
+  - patch
+- apiGroups:
+  - rollouts.kruise.io
+  resources:
+  - trafficroutings/status
+  verbs:
+  - update
+- apiGroups:
   - sluice.dev
   resources:
   - rolloutchecks
@@ -292,6 +306,15 @@ clusterRules:
 - apiGroups:
   - apiextensions.k8s.io
   resourceNames:
+  - trafficroutings.rollouts.kruise.io
+  resources:
+  - customresourcedefinitions
+  verbs:
+  - list
+  - watch
+- apiGroups:
+  - apiextensions.k8s.io
+  resourceNames:
   - clonesets.apps.kruise.io
   resources:
   - customresourcedefinitions
@@ -340,6 +363,11 @@ clusterRules:
   - mutatingwebhookconfigurations
   verbs:
   - delete
+customVerbs:
+- get
+- list
+- watch
+- patch
 gates:
 - AdvancedDeployment
 - KeepWorkloadPausedOnRolloutDeletion
@@ -348,6 +376,45 @@ gates:
 - AppendPodSelector
 - AllAlpha
 - AllBeta
+istioRules:
+- apiGroups:
+  - networking.istio.io
+  resources:
+  - virtualservices
+  verbs:
+  - get
+  - list
+  - watch
+  - patch
+- apiGroups:
+  - networking.istio.io
+  resources:
+  - destinationrules
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+  - delete
+- apiGroups:
+  - apiextensions.k8s.io
+  resourceNames:
+  - virtualservices.networking.istio.io
+  resources:
+  - customresourcedefinitions
+  verbs:
+  - list
+  - watch
+- apiGroups:
+  - apiextensions.k8s.io
+  resourceNames:
+  - destinationrules.networking.istio.io
+  resources:
+  - customresourcedefinitions
+  verbs:
+  - list
+  - watch
 ownRules:
 - apiGroups:
   - coordination.k8s.io
@@ -414,10 +481,25 @@ trafficRules:
 - apiGroups:
   - gateway.networking.k8s.io
   resources:
+  - grpcroutes
+  verbs:
+  - get
+  - list
+  - watch
+  - patch
+- apiGroups:
+  - gateway.networking.k8s.io
+  resources:
   - backendtlspolicies
   verbs:
   - list
   - watch
+- apiGroups:
+  - rollouts.kruise.io
+  resources:
+  - trafficroutings/finalizers
+  verbs:
+  - update
 - apiGroups:
   - networking.k8s.io
   resources:
@@ -438,6 +520,15 @@ trafficRules:
   - apiextensions.k8s.io
   resourceNames:
   - httproutes.gateway.networking.k8s.io
+  resources:
+  - customresourcedefinitions
+  verbs:
+  - list
+  - watch
+- apiGroups:
+  - apiextensions.k8s.io
+  resourceNames:
+  - grpcroutes.gateway.networking.k8s.io
   resources:
   - customresourcedefinitions
   verbs:
