@@ -1,8 +1,9 @@
-//! Fakes of Consul, Prometheus, Slack and the release API.
+//! Fakes of Consul, Prometheus, Slack and the release API, and a model of [`istio`].
 //!
-//! [`Services::router`] serves them all, on a loopback port or in virtual time through `outbound::Client::over`.
+//! [`Services::router`] serves the fakes, on a loopback port or in virtual time through `outbound::Client::over`.
 
 mod consul;
+pub mod istio;
 mod prometheus;
 mod releases;
 pub mod slack;

@@ -1,6 +1,6 @@
 //! The chart, its monitoring files, and the commands of the pages on installation and migration.
 //!
-//! The tests in `fleet`, `lifecycle`, `pod_security`, `production`, `upgrades` and `waiting` need
+//! The tests in `fleet`, `istio::releases`, `lifecycle`, `pod_security`, `production`, `upgrades` and `waiting` need
 //! a real control plane: `cargo xtask test --only packaging`.
 //! The tests in `node` need real containers: `cargo xtask test --only node`.
 //! The test in `traffic` needs Traefik and a network of its own: `cargo xtask test --only traffic`.
@@ -12,6 +12,7 @@
 mod chart;
 mod cluster;
 mod fleet;
+mod istio;
 mod kubelet;
 mod lifecycle;
 mod monitoring;
