@@ -80,8 +80,19 @@ pub fn routing(rollout: &Rollout) -> Vec<String> {
     own.chain(shared(rollout).map(|name| format!("trafficrouting/{name} (shared)"))).collect()
 }
 
+/// Whether it names a kind or an Ingress class that only a script can route.
+pub fn is_scripted(rollout: &Rollout) -> bool {
+    read(rollout).ok().flatten().iter().flat_map(|it| &it.entries).any(|entry| {
+        entry.ingress.as_ref().is_some_and(|it| it.class().is_none())
+            || !entry.references.iter().all(is_istio)
+    })
+}
+
+fn is_istio(reference: &NetworkRef) -> bool {
+    kinds::custom(&reference.api_version, &reference.kind).is_some()
+}
+
 fn providers(entry: &Targets) -> String {
-    let is_istio = |it: &NetworkRef| kinds::custom(&it.api_version, &it.kind).is_some();
     let ingress = entry.ingress.as_ref().map(|it| {
         let by = if it.class().is_none() { " by script" } else { "" };
         format!("Ingress class {}{by}", it.class_type)

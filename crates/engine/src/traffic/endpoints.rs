@@ -1,6 +1,6 @@
 //! Counts the ready Pods behind the two Services.
 
-use super::{CanaryPods, Routes};
+use super::{CanaryPods, Network, Routes};
 use crate::label;
 
 /// The ready Pods that the stable Service selects without a pin.
@@ -14,24 +14,41 @@ pub(crate) struct StablePods {
     pub(crate) others: u32,
 }
 
-impl Routes<'_> {
-    /// The Pods of the stable Service, if `revision` is the stable one.
-    pub(crate) fn stable_pods(&self, revision: &str) -> StablePods {
-        let Some(network) = self.network else { return StablePods::default() };
-        let ready = network.stable_pods.iter().filter(|(_, count)| **count > 0);
+impl StablePods {
+    pub(super) fn of(entry: &Network, revision: &str) -> Self {
+        let ready = entry.stable_pods.iter().filter(|(_, count)| **count > 0);
         let found = ready.clone().find(|(it, _)| label::is_of_revision(it, revision));
         let stable = found.map_or(0, |(_, count)| *count);
         let all: u32 = ready.map(|(_, count)| count).sum();
-        StablePods { label: found.map(|(it, _)| it.clone()), stable, others: all - stable }
+        Self { label: found.map(|(it, _)| it.clone()), stable, others: all - stable }
+    }
+}
+
+impl Routes<'_> {
+    /// The Pods of the stable Service, if `revision` is the stable one. Of several Services the worst counts, but
+    /// not one that is missing or empty: a pin takes nothing from it.
+    pub(crate) fn stable_pods(&self, revision: &str) -> StablePods {
+        let each = self.visible().map(|it| StablePods::of(it, revision));
+        let worst = each.filter(|it| it.stable + it.others > 0).reduce(|one, other| StablePods {
+            label: one.label.and(other.label),
+            stable: one.stable.min(other.stable),
+            others: one.others.max(other.others),
+        });
+        worst.unwrap_or_default()
     }
 
-    /// The ready Pods behind a canary Service that selects `pods`.
+    /// The ready Pods behind a canary Service that selects `pods`; of several Services, the fewest.
     pub(crate) fn canary_pods(&self, pods: &CanaryPods) -> u32 {
-        let Some(network) = self.network else { return 0 };
-        match pods {
-            CanaryPods::Revision(label) => network.canary_pods.get(label).copied().unwrap_or(0),
-            CanaryPods::All => network.canary_pods.values().sum(),
-        }
+        let count = |entry: &Network| match pods {
+            CanaryPods::Revision(label) => entry.canary_pods.get(label).copied().unwrap_or(0),
+            CanaryPods::All => entry.canary_pods.values().sum(),
+        };
+        self.visible().map(count).min().unwrap_or(0)
+    }
+
+    /// The entries whose Pods are counted.
+    pub(super) fn visible(&self) -> impl Iterator<Item = &Network> {
+        self.network.into_iter().flat_map(Network::each).filter(|it| !it.blind)
     }
 }
 

@@ -10,11 +10,14 @@
 //! The rules are methods of `Routes`, in `opening` and `closing`. They take numbers and labels, and no
 //! resource, so any front can use them. The front decides which one applies.
 
+mod targets;
+mod entries;
 mod routes;
 mod endpoints;
 mod opening;
 mod closing;
 mod share;
+mod unpinned;
 
 use std::collections::BTreeMap;
 
@@ -23,8 +26,14 @@ use jiff::{SignedDuration, Timestamp};
 pub(crate) use self::endpoints::{StablePods, can_carry_all};
 pub(crate) use self::routes::{GatewayPatience, Routes, RoutingWait};
 pub use self::share::{EffectiveShare, Side};
-use crate::names::names;
+pub use self::targets::{
+    CANARY_SUFFIX, CanaryService, GatewayRoute, Generations, IngressClass, IngressTarget,
+    NetworkRef, Targets,
+};
 use crate::reason::Reason;
+
+/// How long a rollback waits for a Gateway's confirmation.
+pub(crate) const ROLLBACK_PATIENCE: SignedDuration = SignedDuration::from_secs(60);
 
 /// `gracePeriodSeconds` where it is not set.
 pub const DEFAULT_GRACE: SignedDuration = SignedDuration::from_secs(3);
@@ -35,65 +44,16 @@ pub fn can_pin(stable: u32, replicas: u32) -> bool {
     stable > 0 && 3 * u64::from(stable) >= u64::from(replicas)
 }
 
-/// The entry of `trafficRoutings`, and the routing of each step.
+/// The entries of `trafficRoutings`, and the routing of each step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TrafficSpec {
     /// The user's objects.
-    pub targets: Targets,
-    /// How long proxies get to follow a change.
+    pub entries: Vec<Targets>,
+    /// How long proxies get to follow a change: the longest time that an entry names.
     pub grace: SignedDuration,
     /// One entry for each step; `None` for a step that is not routed.
     pub steps: Vec<Option<Split>>,
 }
-
-/// The user's objects that carry the traffic, in the Rollout's namespace.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Targets {
-    /// The stable Service.
-    pub service: String,
-    /// The Ingress that leads to it.
-    pub ingress: Option<IngressTarget>,
-    /// The HTTPRoute that leads to it.
-    pub http_route: Option<String>,
-    /// The objects of other providers.
-    pub references: Vec<NetworkRef>,
-}
-
-/// An entry of `customNetworkRefs`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NetworkRef {
-    /// Its apiVersion.
-    pub api_version: String,
-    /// Its kind.
-    pub kind: String,
-    /// Its name.
-    pub name: String,
-}
-
-/// An Ingress, and which annotations its controller reads.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct IngressTarget {
-    /// Its name.
-    pub name: String,
-    /// `classType`.
-    pub class: IngressClass,
-}
-
-names!(
-    /// `ingress.classType`.
-    #[derive(Default)]
-    IngressClass {
-        /// ingress-nginx, and the controllers that read its annotations.
-        #[default]
-        Nginx = "nginx",
-        /// Higress.
-        Higress = "higress",
-        /// Alibaba Cloud's Application Load Balancer.
-        AliyunAlb = "aliyun-alb",
-        /// Alibaba Cloud's Microservices Engine.
-        Mse = "mse",
-    }
-);
 
 /// What a release has changed about the traffic. The default is nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -146,15 +106,28 @@ impl Split {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TrafficStatus {
     /// The objects that were changed. They are restored even if the spec names others by then.
-    pub targets: Targets,
+    pub entries: Vec<Targets>,
     /// What they should say.
     pub routing: Routing,
     /// Since when they have said it. The grace period counts from here.
     pub applied: Option<Timestamp>,
     /// Since when they have said it without a Gateway's confirmation.
     pub unconfirmed_since: Option<Timestamp>,
-    /// The HTTPRoute's generation before the release changed it. A status of an older one is stale.
-    pub route_generation: Option<i64>,
+    /// Each route's generation before the release changed it. A status of an older one is stale.
+    pub route_generations: Generations,
+}
+
+impl TrafficStatus {
+    /// Whether a user's Service of this name should select one revision.
+    pub fn pins(&self, service: &str) -> bool {
+        let Routing { pin, canary, split } = &self.routing;
+        let selects = matches!(canary, Some(CanaryPods::Revision(_)));
+        self.entries.iter().any(|it| {
+            let is_switched = selects && !it.has_routes() && *split == Some(Split::ALL);
+            let is_preview = matches!(&it.canary, CanaryService::Preview(name) if name == service);
+            (it.service == service && (pin.is_some() || is_switched)) || (is_preview && selects)
+        })
+    }
 }
 
 /// The Services and routes of a Rollout: those in `status.traffic`, or else those in its spec.
@@ -175,9 +148,9 @@ pub struct Network {
     pub warnings: Vec<TrafficProblem>,
     /// It is not known that the proxy follows the objects.
     pub unverified: bool,
-    /// `metadata.generation` of the HTTPRoute.
-    pub route_generation: Option<i64>,
-    /// What a Gateway has yet to confirm of the HTTPRoute's latest generation, in words.
+    /// The routes' generations now.
+    pub route_generations: Generations,
+    /// What a Gateway has yet to confirm of a route's latest generation, in words.
     pub unconfirmed: Option<String>,
     /// The ready Pods that the stable Service selects without a pin, by their revision label. Terminating
     /// Pods don't count.
@@ -188,6 +161,10 @@ pub struct Network {
     pub other_pods: u32,
     /// No Pod is counted, because the Service cannot be read, has no selector, or is in another's release.
     pub blind: bool,
+    /// The Service is in another's release.
+    pub taken: bool,
+    /// With several entries, the network of each. The other fields then [sum them up](Self::of_entries).
+    pub entries: Vec<Self>,
 }
 
 /// Something about the Services or routes for a user to fix.

@@ -2,9 +2,9 @@
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::{DEFAULT_GRACE, Network, Routing, Targets, TrafficSpec, TrafficStatus};
+use super::{CanaryPods, DEFAULT_GRACE, Network, Routing, Targets, TrafficSpec, TrafficStatus};
 
-/// The routing of one Service during a reconcile. It knows no resource, workload or step.
+/// One routing during a reconcile. It knows no resource, workload or step.
 pub(crate) struct Routes<'a> {
     spec: Option<&'a TrafficSpec>,
     pub(super) network: Option<&'a Network>,
@@ -55,14 +55,17 @@ impl<'a> Routes<'a> {
         self.record().map(|it| it.routing.clone()).unwrap_or_default()
     }
 
-    /// The name of the stable Service.
+    /// The name of the stable Service. Of several, it is the one that needs a write, or else has the fewest Pods.
     pub(crate) fn service(&self) -> String {
-        self.targets().map(|it| it.service.clone()).unwrap_or_default()
+        let each = self.network.into_iter().flat_map(Network::each).enumerate();
+        let worst = each.min_by_key(|(_, it)| (it.in_sync, it.stable_pods.values().sum::<u32>()));
+        let entry = worst.and_then(|(index, _)| self.entries().get(index));
+        entry.or(self.entries().first()).map(|it| it.service.clone()).unwrap_or_default()
     }
 
     /// Whether routing is asked for, or has yet to be restored.
     pub(crate) fn is_used(&self) -> bool {
-        self.targets().is_some()
+        !self.entries().is_empty()
     }
 
     /// Whether there are objects that have not been read, as after a restart.
@@ -80,8 +83,10 @@ impl<'a> Routes<'a> {
         self.network.is_some_and(|it| !it.in_sync)
     }
 
-    fn targets(&self) -> Option<&Targets> {
-        self.record().map(|it| &it.targets).or(self.spec.map(|it| &it.targets))
+    /// Those of the record, or else of the spec.
+    pub(crate) fn entries(&self) -> &[Targets] {
+        let recorded = self.record().map(|it| &it.entries);
+        recorded.or(self.spec.map(|it| &it.entries)).map_or(&[], Vec::as_slice)
     }
 
     /// Takes in what the objects say. The grace period starts once that is what is recorded, and the Gateway has
@@ -104,7 +109,8 @@ impl<'a> Routes<'a> {
             record.applied.get_or_insert(now);
         } else if gives_up_at.is_some_and(|at| at <= now) {
             // Its status is stale from now on, so the later changes do not wait again.
-            (record.applied, record.route_generation) = (Some(now), network.route_generation);
+            record.route_generations.clone_from(&network.route_generations);
+            record.applied = Some(now);
         } else {
             record.unconfirmed_since = Some(since);
             return gives_up_at;
@@ -117,13 +123,20 @@ impl<'a> Routes<'a> {
         let before = self.routing();
         let mut routing = before.clone();
         change(&mut routing);
-        if let Some(targets) = self.targets().filter(|_| routing != before).cloned() {
-            let first = self.record().and_then(|it| it.route_generation);
-            let route_generation = first.or_else(|| self.network?.route_generation);
+        let unpins = before.pin.is_some() && routing.pin.is_none();
+        if unpins && before.canary.is_none() && self.uses_subsets() {
+            // The subsets have to outlast the routes that name them.
+            routing.canary.get_or_insert(CanaryPods::All);
+        }
+        if routing != before && self.is_used() {
+            let mut route_generations =
+                self.network.map(|it| it.route_generations.clone()).unwrap_or_default();
+            route_generations
+                .extend(self.record.iter().flat_map(|it| it.route_generations.clone()));
             self.record = Some(TrafficStatus {
-                targets,
+                entries: self.entries().to_vec(),
                 routing,
-                route_generation,
+                route_generations,
                 ..TrafficStatus::default()
             });
         }

@@ -62,7 +62,23 @@ impl Endpoints {
 }
 
 impl EffectiveShare {
-    /// The share that follows from the objects. `side_of` takes a value of the revision label.
+    /// The share of the entry that is furthest from `wanted`. Too much is worse than too little.
+    pub(crate) fn worst(
+        network: &Network,
+        wanted: Option<Split>,
+        side_of: impl Fn(&str) -> Side,
+    ) -> Self {
+        let wanted = wanted.unwrap_or(Split::CLOSED);
+        let each = network.each().map(|entry| Self::of(entry, &side_of));
+        let unverified = each.clone().any(|it| it.unverified);
+        let worst = each.max_by_key(|it| {
+            let distance = (it.updated > wanted.percent(), it.updated.abs_diff(wanted.percent()));
+            (it.failing, it.abandoned, distance, it.falls_short(wanted), it.other_workloads)
+        });
+        Self { unverified, ..worst.unwrap_or_default() }
+    }
+
+    /// The share that follows from one entry's objects. `side_of` takes a value of the revision label.
     pub fn of(network: &Network, side_of: impl Fn(&str) -> Side) -> Self {
         let of_revision = |pods: &BTreeMap<String, u32>, label: &str| {
             (Destination::Revision(side_of(label)), pods.get(label).copied().unwrap_or(0))

@@ -12,7 +12,7 @@ const KNOWN: [(&str, &[&str]); 7] = [
     ("policy/v1", &["PodDisruptionBudget"]),
     ("v1", &["Service"]),
     ("networking.k8s.io/v1", &["Ingress"]),
-    ("gateway.networking.k8s.io/v1", &["HTTPRoute"]),
+    ("gateway.networking.k8s.io/v1", &["HTTPRoute", "GRPCRoute"]),
     ("apps.kruise.io/v1alpha1", &["CloneSet"]),
     ("rollouts.kruise.io/v1beta1", &["Rollout", "BatchRelease"]),
 ];
@@ -43,13 +43,20 @@ pub(super) fn misspelt(object: &Value) -> Option<Finding> {
 
 fn of_kruise(version: &str, kind: &str) -> Option<Finding> {
     match (Version::of(version), kind) {
-        (Some(_), "Rollout" | "BatchRelease") | (_, "RolloutHistory" | "TrafficRouting") => None,
+        (Some(_), "Rollout" | "BatchRelease")
+        | (_, "RolloutHistory")
+        | (Some(Version::V1alpha1), "TrafficRouting") => None,
+        (_, "TrafficRouting") => {
+            wrong("apiVersion", format!("is {version:?}, but a {kind} is of {GROUP}/v1alpha1"))
+        }
         (None, _) => {
             wrong("apiVersion", format!("is {version:?}, but {GROUP} has v1beta1 and v1alpha1"))
         }
         (Some(_), _) => wrong(
             "kind",
-            format!("is {kind:?}, but {GROUP} has Rollout, BatchRelease and RolloutHistory"),
+            format!(
+                "is {kind:?}, but {GROUP} has Rollout, BatchRelease, TrafficRouting and RolloutHistory"
+            ),
         ),
     }
 }

@@ -1,9 +1,10 @@
 //! Checks a Rollout's routing against the objects in the files, as the operator would.
 
-use engine::traffic::Split;
+use engine::traffic::{Split, TrafficSpec};
 use objects::labels::Labels;
-use objects::traffic::review::{Review, SCRIPTS, SCRIPTS_NAMESPACE, Surroundings, Workload};
-use objects::traffic::{Objects, Part, Router};
+use objects::traffic::review::{Review, Surroundings, Workload};
+use objects::traffic::script::{Effect, Run};
+use objects::traffic::{Owner, Part, Router, select};
 use resources::Finding;
 use resources::rollout::names::CANARY_DEPLOYMENT;
 use resources::rollout::{Rollout, traffic};
@@ -12,26 +13,61 @@ use serde_json::Value;
 use view::workload::replicas;
 
 use crate::object::{namespace, title, workload_kind};
+use crate::scripts::{self, Trial};
 use crate::set::ManifestSet;
 
 /// What the operator refuses is an error. What other files or the cluster may set right is a warning.
-pub(super) fn check(stored: &Value, all: &ManifestSet) -> Vec<Finding> {
+pub(super) fn check(
+    stored: &Value,
+    all: &ManifestSet,
+    run: Run,
+    effects: &mut Vec<Effect>,
+) -> Vec<Finding> {
     let Ok(rollout) = Rollout::deserialize(stored) else { return Vec::new() };
+    if let Some(words) = view::traffic::unrouted_blue_green(&rollout) {
+        return vec![Finding::warning(rollout.spec.strategy.path(), words)];
+    }
     let Ok(Some(spec)) = traffic::read(&rollout) else { return Vec::new() };
+    entries(Owner::Rollout(&rollout), &spec, stored, all, run, effects)
+}
+
+/// The findings about each entry of `owner`, whose manifest is `stored`.
+pub(super) fn entries(
+    owner: Owner<'_>,
+    spec: &TrafficSpec,
+    stored: &Value,
+    all: &ManifestSet,
+    run: Run,
+    effects: &mut Vec<Effect>,
+) -> Vec<Finding> {
     let routes = all.routes_of(stored);
-    let find = |(part, name): (Part, String)| {
-        let found =
-            routes.iter().rfind(|it| it.object["kind"] == part.kind() && it.name() == name)?;
-        Some((part, found.object.clone()))
-    };
-    let objects: Objects = Part::all(&spec.targets).filter_map(find).collect();
-    let router = Router { rollout: &rollout, targets: &spec.targets, objects: &objects };
-    let Review { misfit, refusals, warnings, .. } = review(&router, &spec.steps, stored, all);
-    let blocks = problem(&router, &spec.steps, all).into_iter().chain(misfit);
-    let path = format!("{}.trafficRoutings[0]", rollout.spec.strategy.path());
-    let found = blocks.chain(warnings.into_iter().map(|it| it.message));
-    let errors = refusals.into_iter().map(|words| Finding::error(path.as_str(), words));
-    errors.chain(found.map(|words| Finding::warning(path.as_str(), words))).collect()
+    let routes = Vec::from_iter(routes.iter().map(|it| &it.object));
+    let scripts = scripts::of_files(all);
+    let mut findings: Vec<Finding> = Vec::new();
+    for (index, targets) in spec.entries.iter().enumerate() {
+        let objects = select(targets, &routes);
+        let router = Router { owner, targets, objects: &objects, scripts: &scripts };
+        let trial = Trial::of(&router, &spec.steps, run);
+        effects.extend(trial.effects);
+        let Review { misfit, refusals, warnings, .. } = review(&router, &spec.steps, stored, all);
+        let blocks =
+            problem(&router, &spec.steps, all).into_iter().chain(misfit).chain(trial.untried);
+        let path = match owner {
+            Owner::Rollout(it) => format!("{}.trafficRoutings[{index}]", it.spec.strategy.path()),
+            Owner::Shared(..) => format!("spec.objectRef[{index}]"),
+        };
+        let found = blocks.chain(warnings.into_iter().map(|it| it.message));
+        let errors = refusals
+            .into_iter()
+            .chain(trial.problem)
+            .map(|words| Finding::error(path.as_str(), words));
+        for new in errors.chain(found.map(|words| Finding::warning(path.as_str(), words))) {
+            if findings.iter().all(|it| it.message != new.message) {
+                findings.push(new);
+            }
+        }
+    }
+    findings
 }
 
 /// The first thing that is wrong with the Service and the routes themselves.
@@ -41,7 +77,8 @@ fn problem(router: &Router<'_>, steps: &[Option<Split>], all: &ManifestSet) -> O
         return Some(router.problem(steps)?.message);
     };
     // Without any object of its kind, it is probably kept elsewhere.
-    let (kind, other) = (part.kind(), title(of_kind(all, part.kind()).next()?));
+    let kind = part.kind(router.targets);
+    let other = title(of_kind(all, kind).next()?);
     Some(format!("{kind} {name:?} is not in the files, but {other:?} is; check name and namespace"))
 }
 
@@ -52,13 +89,10 @@ fn review(
     all: &ManifestSet,
 ) -> Review {
     let is_near = |it: &&Value| namespace(it) == namespace(rollout);
-    let is_scripts = |it: &&Value| {
-        it["metadata"]["name"] == SCRIPTS
-            && it["metadata"]["namespace"].as_str().is_none_or(|it| it == SCRIPTS_NAMESPACE)
-    };
     let own = all.workload_of(rollout).map(|it| &it.object);
     let is_other = |it: &&Value| {
-        Some(*it) != own
+        matches!(router.owner, Owner::Rollout(_))
+            && Some(*it) != own
             && it["spec"]["replicas"] != 0
             && it["metadata"]["labels"][CANARY_DEPLOYMENT].is_null()
     };
@@ -70,7 +104,6 @@ fn review(
     let around = Surroundings {
         classes: (!classes.is_empty()).then_some(classes),
         policies: of_kind(all, "BackendTLSPolicy").filter(is_near).cloned().collect(),
-        scripts: of_kind(all, "ConfigMap").find(is_scripts).cloned(),
         workload: own.zip(own_pod.as_ref()).map(|(object, (title, labels))| Workload {
             title: title.clone(),
             spec: &object["spec"],

@@ -202,7 +202,7 @@ pub struct CanaryStrategy {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub enable_extra_workload_for_canary: Option<bool>,
 
-    /// Name of a TrafficRouting. Not supported; use trafficRoutings.
+    /// Name of a TrafficRouting in this namespace, whose routes apply during a release.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub traffic_routing_ref: Option<String>,
 
@@ -218,7 +218,7 @@ pub struct CanaryStrategy {
 #[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct CanaryFields {
-    /// One entry: the Service, with gateway.httpRouteName or ingress.name and ingress.classType.
+    /// Each entry is a Service, alone or with its routes: gateway, ingress or customNetworkRefs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::traffic_routings")]
     pub traffic_routings: Option<Vec<Value>>,

@@ -22,6 +22,7 @@ pub(super) struct App<'a> {
     pub(super) client: Mutex<Client>,
     /// What was measured, as lines of the report.
     pub(super) measured: Mutex<Vec<String>>,
+    chart: &'static str,
     replicas: usize,
     /// The user's objects before any release.
     original: Value,
@@ -30,10 +31,10 @@ pub(super) struct App<'a> {
 impl<'a> App<'a> {
     /// Returns when `v1` answers through the proxy.
     pub(super) fn install(rig: &'a Rig, case: &Case) -> Self {
-        let (Case { name, flags, requests, .. }, shell) = (case, rig.shell());
+        let (Case { name, chart, flags, requests, .. }, shell) = (case, rig.shell());
         // The API server may not trust the webhook yet.
         shell.eventually(&format!(
-            "helm upgrade --install web {FIXTURES}/web -n {name} --create-namespace \
+            "helm upgrade --install web {FIXTURES}/{chart} -n {name} --create-namespace \
                 --set-file certificate=$WORK/pods.crt {flags}"
         ));
         let values = shell.json(&format!("helm get values web --all -o json -n {name}"));
@@ -43,6 +44,7 @@ impl<'a> App<'a> {
             requests,
             client: Mutex::new(Client::new(name)),
             measured: Mutex::default(),
+            chart,
             replicas: serde_json::from_value(values["replicas"].clone()).unwrap(),
             original: Value::Null,
         };
@@ -67,8 +69,9 @@ impl<'a> App<'a> {
     /// Helm applies every object on the server's side, without force.
     #[track_caller]
     pub(super) fn set(&self, values: &str) {
+        let chart = self.chart;
         self.run(&format!(
-            "helm upgrade web {FIXTURES}/web --server-side=true --reuse-values --set '{values}'"
+            "helm upgrade web {FIXTURES}/{chart} --server-side=true --reuse-values --set '{values}'"
         ));
     }
 
@@ -201,7 +204,7 @@ impl<'a> App<'a> {
     /// Every Service, route and workload, without what a release has to change.
     pub(super) fn objects(&self) -> Value {
         let list = self.rig.shell().json(&format!(
-            "kubectl get services,httproutes,ingresses,deployments,statefulsets -n {} \
+            "kubectl get services,httproutes,grpcroutes,ingresses,deployments,statefulsets -n {} \
                 -o json --show-managed-fields",
             self.name
         ));

@@ -3,12 +3,14 @@
 use super::app::App;
 use super::client::{ANYONE, CART, ENCRYPTED, Request, TESTER};
 use super::stories::Style::{self, BlueGreen, Canary, Partition};
-use super::{FIXTURES, hazards, stories};
+use super::{FIXTURES, entries, hazards, stories};
 
 type Story = Box<dyn Fn(&App<'_>) + Sync>;
 
 pub(super) struct Case {
     pub(super) name: String,
+    /// Its folder among the fixtures.
+    pub(super) chart: &'static str,
     /// For Helm.
     pub(super) flags: String,
     pub(super) requests: &'static [Request],
@@ -19,6 +21,7 @@ pub(super) struct Case {
 pub(super) fn chosen() -> Vec<Case> {
     let mut cases = of_styles();
     cases.extend(of_hazards());
+    cases.extend(of_entries());
     let only = std::env::var("SLUICE_TRAFFIC_ONLY").unwrap_or_default();
     cases.retain(|case| only.split(',').any(|part| case.name.contains(part)));
     assert!(!cases.is_empty(), "no case has {only} in its name");
@@ -32,6 +35,7 @@ fn of_styles() -> Vec<Case> {
         let flags = format!("--set style={},provider={provider},kind={kind}", style.name());
         Case {
             name,
+            chart: "web",
             flags,
             requests: &[ANYONE, TESTER],
             story: Box::new(move |app| story(app, style)),
@@ -55,9 +59,25 @@ fn of_styles() -> Vec<Case> {
     cases
 }
 
+fn of_entries() -> Vec<Case> {
+    let case = |name: &str, values: &str, requests: &'static [Request], story: fn(&App<'_>)| Case {
+        name: format!("entries-{name}"),
+        chart: "entries",
+        flags: format!("--values {FIXTURES}/entries/{values}.yaml"),
+        requests,
+        story: Box::new(story),
+    };
+    vec![
+        case("grpc", "grpc", entries::CALLS, entries::grpc),
+        case("release", "values", entries::FOR_EACH_ROUTE, entries::release),
+        case("abort", "values", entries::FOR_EACH_ROUTE, entries::to_the_share),
+    ]
+}
+
 fn of_hazards() -> Vec<Case> {
     let case = |name: &str, requests: &'static [Request], story: fn(&App<'_>)| Case {
         name: format!("hazard-{name}"),
+        chart: "web",
         flags: format!("--values {FIXTURES}/hazards/{name}.yaml"),
         requests,
         story: Box::new(story),

@@ -1,6 +1,7 @@
 //! A client of the proxy that keeps its connection, never tries twice, and counts what it gets.
 
 use super::PROXY;
+use super::grpc::Channel;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::io::{self, BufRead, BufReader, Read, Write};
@@ -31,6 +32,12 @@ pub(super) const ORDERS: Request = Request { path: "/api/orders", ..API };
 pub(super) const CART: Request = Request { path: "/cart", workload: "cart", ..ANYONE };
 pub(super) const EXPORT: Request = Request { path: "/?format=json", ..CART };
 
+/// A request for one of these ports is a gRPC call.
+pub(super) const GRPC_PORTS: [u16; 2] = [9090, 9091];
+pub(super) const CALL: Request = Request { path: "/shop.Cart/List", port: 9090, ..ANYONE };
+pub(super) const CHECKOUT: Request = Request { path: "/shop.Cart/Checkout", ..CALL };
+pub(super) const AUDIT: Request = Request { path: "/shop.Audit/List", port: 9091, ..ANYONE };
+
 impl Request {
     pub(super) const fn of_tester(self) -> Self {
         Self { is_tester: true, ..self }
@@ -53,6 +60,7 @@ impl fmt::Display for Request {
 pub(super) struct Client {
     host: String,
     connection: Option<BufReader<TcpStream>>,
+    channel: Option<Channel>,
     /// How many requests each version has answered.
     pub(super) answers: BTreeMap<(Request, String), u32>,
     pub(super) failures: u32,
@@ -61,17 +69,29 @@ pub(super) struct Client {
 impl Client {
     pub(super) fn new(namespace: &str) -> Self {
         let host = format!("{namespace}.test");
-        Self { host, connection: None, answers: BTreeMap::new(), failures: 0 }
+        Self { host, connection: None, channel: None, answers: BTreeMap::new(), failures: 0 }
     }
 
     /// Returns the version that answered.
     pub(super) fn get(&mut self, request: Request) -> io::Result<String> {
-        let result = self.exchange(request).and_then(|answer| request.version(&answer));
+        let is_call = GRPC_PORTS.contains(&request.port);
+        let answer = if is_call { self.call(request) } else { self.exchange(request) };
+        let result = answer.and_then(|answer| request.version(&answer));
         match &result {
             Ok(tag) => *self.answers.entry((request, tag.clone())).or_default() += 1,
             Err(_) => self.failures += 1,
         }
         result
+    }
+
+    fn call(&mut self, request: Request) -> io::Result<String> {
+        let mut channel = self.channel.take().map_or_else(Channel::open, Ok)?;
+        let mut metadata = vec![("x-role", CLAIMED)];
+        metadata.extend(request.is_tester.then_some(("x-tester", "yes")));
+        let answer =
+            channel.call(&format!("http://grpc.{}{}", self.host, request.path), &metadata)?;
+        self.channel = Some(channel);
+        Ok(answer)
     }
 
     fn exchange(&mut self, request: Request) -> io::Result<String> {

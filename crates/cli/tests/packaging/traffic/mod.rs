@@ -4,6 +4,8 @@
 mod app;
 mod cases;
 mod client;
+mod entries;
+mod grpc;
 mod hazards;
 mod observer;
 mod pods;

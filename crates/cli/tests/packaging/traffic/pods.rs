@@ -1,6 +1,8 @@
 //! The servers of the simulated Pods: each answers on its Pod's address with the tag of its image, and
 //! with where and how the request has arrived.
 
+use super::client::GRPC_PORTS;
+use super::grpc;
 use crate::shell::{Shell, items, text};
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{Api, Patch, PatchParams};
@@ -39,11 +41,14 @@ impl Servers {
             self.by_pod.remove(uid);
         } else if !self.by_pod.contains_key(uid) {
             let servers = self.by_pod.entry(uid.to_owned()).or_default();
+            let address = |port: u16| format!("{}:{port}", text(&status["podIP"]));
+            let name =
+                |port| format!("{} {}:{port}", tag(pod), text(&pod["metadata"]["labels"]["app"]));
             for (port, tls) in [(8080, None), (8081, None), (8443, Some(self.tls.clone()))] {
-                let address = format!("{}:{port}", text(&status["podIP"]));
-                let name =
-                    format!("{} {}:{port}", tag(pod), text(&pod["metadata"]["labels"]["app"]));
-                servers.spawn_on(serve(address, name, tls), self.runtime.handle());
+                servers.spawn_on(serve(address(port), name(port), tls), self.runtime.handle());
+            }
+            for port in GRPC_PORTS {
+                servers.spawn_on(grpc::serve(address(port), name(port)), self.runtime.handle());
             }
         }
         let is_ready = |it: &Value| it["type"] == "Ready" && it["status"] == "True";

@@ -3,22 +3,21 @@
 //! RBAC: `patch` on `rollouts` and workloads; `create`, `patch` and `delete` on `batchreleases`;
 //! `get` on BatchRelease and workload before the Rollout's finalizer is removed.
 
-mod route;
-
 use engine::front::rollout::Action;
 use engine::rejection::Rejection;
+use engine::traffic::{Routing, Targets};
 use engine::world::Uid;
 use http::Method;
 use kube::ResourceExt;
 use objects::rollback;
 use objects::subject::{Front, Subject};
+use objects::traffic::Owner;
 use objects::workload::{HoldChoice, HoldRequest, hand_back, held, lowered_min_ready, marked};
 use resources::rejection::{ANNOTATION as REJECTED, RETRY};
 use resources::rollout::engine::rollout as convert;
 use resources::rollout::names::{PLAN_HASH, ROLLOUT_FINALIZER, WORKLOAD_TYPE};
 use serde_json::{Value, json};
 
-pub use self::route::routing_problem;
 use super::work::{ActionRun, Object, managed};
 use super::{ActReport, ApiClient, Proceed};
 use crate::error::Error;
@@ -62,7 +61,7 @@ impl Writer<'_> {
                 let hash = &observed.world.rollout.hash;
                 self.patch_rollout(json!({ "annotations": { PLAN_HASH: hash } })).await
             }
-            Action::Route(targets, routing) => self.route(targets, routing).await,
+            Action::Route(entries, routing) => self.route(entries, routing).await,
             Action::RollBack(rejection) => self.roll_back(rejection.as_ref()).await,
             Action::Retry => {
                 let Some(live) = &observed.live else { return Ok(()) };
@@ -117,6 +116,26 @@ impl Writer<'_> {
                 self.patch_workload(live, patch).await
             }
         }
+    }
+
+    /// An entry that fails does not keep the others from their writes, which may be those of a rollback.
+    async fn route(&mut self, entries: &[Targets], routing: &Routing) -> Result<(), Error> {
+        let Observed { world, rollout, scripts, .. } = self.observed;
+        let mut outcome = Ok(());
+        for (index, targets) in entries.iter().enumerate() {
+            // A repair of one entry must not take another's Service from the release that has it.
+            if world
+                .network
+                .as_ref()
+                .and_then(|it| it.entries.get(index))
+                .is_none_or(|it| !it.taken)
+            {
+                let written =
+                    self.work.route(Owner::Rollout(rollout), scripts, targets, routing).await;
+                outcome = outcome.and(written);
+            }
+        }
+        outcome
     }
 
     async fn roll_back(&mut self, rejection: Option<&Rejection>) -> Result<(), Error> {
@@ -213,7 +232,7 @@ impl Writer<'_> {
     }
 
     async fn left_over(&mut self) -> Result<Option<String>, Error> {
-        let Some(release) = self.read(&self.release().path(), "BatchRelease").await? else {
+        let Some(release) = self.work.read(&self.release().path(), "BatchRelease").await? else {
             return self.still_held().await;
         };
         let owners = release["metadata"]["ownerReferences"].as_array();
@@ -228,7 +247,7 @@ impl Writer<'_> {
         let world = &self.observed.world;
         let live = self.observed.live.as_ref().filter(|_| world.rollout.rival.is_none());
         let Some(LiveWorkload { workload: named, path, .. }) = live else { return Ok(None) };
-        let Some(object) = self.read(path, named.kind.word()).await? else {
+        let Some(object) = self.work.read(path, named.kind.word()).await? else {
             return Ok(None);
         };
         let freeze = world.settings.freeze_on_deletion;
@@ -237,22 +256,6 @@ impl Writer<'_> {
             || (held(named.kind, &object) && !marks::controlled(&object));
         let left = marked(&object) || (is_held && !freeze);
         Ok(left.then(|| format!("{named} is still held")))
-    }
-
-    /// `None` if the object does not exist or the action was stopped.
-    async fn read(&mut self, path: &str, what: &str) -> Result<Option<Value>, Error> {
-        if !self.work.may() {
-            return Ok(None);
-        }
-        let (verb, method, content) = ("get", Method::GET, Content::Json);
-        let object = format!("{what} of Rollout {}", self.observed.key);
-        let ask =
-            ApiRequest { verb, object: &object, method, path: path.into(), content, body: None };
-        match wire::request_json(&self.work.api_client.client, &ask).await {
-            Ok(object) => Ok(Some(object)),
-            Err(Error::Gone { .. }) => Ok(None),
-            Err(error) => Err(error),
-        }
     }
 
     fn release(&self) -> Subject {

@@ -3,17 +3,15 @@
 use std::collections::BTreeMap;
 
 use engine::front::rollout as inner;
-use engine::reason::Reason;
-use engine::traffic::{Network, Targets, TrafficProblem};
+use engine::traffic::{Network, Targets};
 use objects::cached::CachedPod;
 use objects::key::Key;
-use objects::traffic::review::Review;
-use objects::traffic::{Lookup, Objects, Part, Router};
+use objects::traffic::{Owner, Part, Router};
 use resources::rollout::Rollout;
 
 use crate::cache::Stores;
-use crate::cache::network::Access;
 use crate::cache::resource::Resource;
+use crate::observe::network;
 
 /// `None` if the Rollout routes no traffic, or a kind has not been listed yet.
 pub(super) fn observe(
@@ -23,92 +21,70 @@ pub(super) fn observe(
     world: &inner::World,
 ) -> Option<Network> {
     let (recorded, asked) = (world.status.traffic.as_ref(), world.rollout.traffic.as_ref());
-    let targets = recorded.map(|it| &it.targets).or(asked.map(|it| &it.targets))?;
+    let entries = recorded.map(|it| &it.entries).or(asked.map(|it| &it.entries))?;
+    let each = entries.iter().map(|targets| of_entry(stores, seen, rollout, world, targets));
+    each.collect::<Option<_>>().map(Network::of_entries)
+}
+
+fn of_entry(
+    stores: &Stores,
+    seen: &Resource<Rollout>,
+    rollout: &Rollout,
+    world: &inner::World,
+    targets: &Targets,
+) -> Option<Network> {
+    let (recorded, asked) = (world.status.traffic.as_ref(), world.rollout.traffic.as_ref());
     let routing = recorded.map(|it| it.routing.clone()).unwrap_or_default();
     let (networks, key) = (&stores.networks, seen.meta.key());
-    let with = |access| Part::all(targets).find(|(part, _)| networks.access(*part) == access);
-    if let Some((part, name)) = with(Access::Forbidden) {
-        let problem = Some(forbidden(&format!("read {} {name}", part.kind())));
-        return Some(Network {
-            in_sync: recorded.is_none(),
-            problem,
-            blind: true,
-            ..Network::default()
-        });
+    if let Some(problem) = networks.forbidden(targets) {
+        return Some(network::forbidden(problem, recorded.is_some()));
     }
-    if with(Access::Loading).is_some() {
+    if networks.is_loading(targets) {
         return None;
     }
-    let cached = |(part, name): (Part, String)| {
-        Some((part, networks.get(part, &Key::new(&key.namespace, name))?.tree()))
-    };
-    let objects: Objects = Part::all(targets).filter_map(cached).collect();
-    let router = Router { rollout, targets, objects: &objects };
+    let objects = networks.objects(&key.namespace, targets);
+    let scripts = stores.scripts(&seen.subject());
+    let router =
+        Router { owner: Owner::Rollout(rollout), targets, objects: &objects, scripts: &scripts };
     if let Some(other) = routed_by_another(stores, &key, targets, recorded.is_some(), &router) {
         let message = format!(
             "Service {} is in a release of Rollout {other}; let that end, or give each Rollout its own Service",
             targets.service
         );
-        return Some(Network {
-            in_sync: true,
-            problem: Some(cannot_route(message)),
-            blind: true,
-            ..Network::default()
-        });
+        return Some(network::taken(message));
     }
-    let not_installed = with(Access::NotInstalled).map(|(part, name)| TrafficProblem {
-        reason: Reason::TrafficTargetNotFound,
-        message: format!(
-            "{} {name} cannot be read, because its CRD is missing or too old to serve v1; install \
-             Gateway API 1.0 or later",
-            part.kind()
-        ),
-    });
-    let Review { misfit, refusals, mut warnings, mut unverified } =
-        super::review::read(stores, seen, &router, world);
-    let problem = not_installed
-        .or_else(|| router.problem(asked.map_or(&[], |it| &it.steps)))
-        .or_else(|| misfit.map(cannot_route));
+    if recorded.is_none()
+        && let Some(other) = stores.shared_holder(&key.namespace, &targets.service)
+    {
+        let service = &targets.service;
+        return Some(network::taken(format!(
+            "TrafficRouting {other} has yet to restore the routes of Service {service}; see its status"
+        )));
+    }
+    let steps = asked.map_or(&[][..], |it| &it.steps);
+    let awaits_scripts = stores.await_scripts(&seen.subject(), &router, steps, routing.split);
+    // Only their results tell the share of a release that is taken over.
+    if awaits_scripts && recorded.is_none() && router.found().canary.is_some() {
+        return None;
+    }
+    let review = super::review::read(stores, seen, &router, world);
+    let mut network = network::read(stores, &router, &routing, steps, review);
     let count = |selector| ready_pods(stores, seen, selector, router.label());
     let (stable, canary) = (router.selector(), router.canary_selector());
     let (stable_pods, other_pods) = stable.as_ref().map(count).unwrap_or_default();
-    let stale = router.stale_status();
-    unverified |= stale.is_some() || !router.is_served();
-    warnings.extend(stale);
-    let looking_up = Lookup::all(targets).any(|it| networks.lookup_access(it) == Access::Loading);
-    if looking_up {
+    network.looking_up |= awaits_scripts;
+    if network.looking_up {
         // The last report stands, or each restart would repeat its Events.
-        warnings.clone_from(&world.status.traffic_warnings);
-        unverified = world.status.share.map_or(unverified, |it| it.unverified);
+        network.warnings.clone_from(&world.status.traffic_warnings);
+        network.unverified = world.status.share.map_or(network.unverified, |it| it.unverified);
     }
     Some(Network {
-        in_sync: router.writes(&routing).is_empty(),
-        found: router.found(),
-        problem,
-        unconfirmed: router.unconfirmed(),
-        refusal: refusals.into_iter().next().map(cannot_route),
-        looking_up,
-        unverified,
-        warnings,
-        route_generation: router.route_generation(),
         stable_pods,
         canary_pods: canary.as_ref().map(|it| count(it).0).unwrap_or_default(),
         blind: stable.is_none() && objects.contains_key(&Part::Service),
         other_pods,
+        ..network
     })
-}
-
-/// The problem of a missing permission to do `what`.
-pub(crate) fn forbidden(what: &str) -> TrafficProblem {
-    let message = format!(
-        "the operator may not {what}; set the chart value trafficRouting.enabled=true, or apply the \
-         output of `sluice install --traffic-routing`"
-    );
-    TrafficProblem { reason: Reason::TrafficForbidden, message }
-}
-
-fn cannot_route(message: String) -> TrafficProblem {
-    TrafficProblem { reason: Reason::CannotRoute, message }
 }
 
 /// The Rollout whose release has the Service. Of two that have begun, it is the one with the canary Service, or
@@ -123,12 +99,11 @@ fn routed_by_another(
     let goes_first = |other: &&Key| {
         let Some(seen) = stores.rollouts.get(other) else { return false };
         let Ok(rollout) = &seen.object else { return false };
-        let written = stores.written.rollouts.newer_than(&seen.meta).map(|it| &it.status);
-        let status = written.or(rollout.status.as_ref());
+        let status = stores.rollout_status(seen);
         let has_canary = |router: &Router<'_>| router.found().canary.is_some();
         status.is_some_and(|status| status.traffic.is_some())
             && (!recorded
-                || has_canary(&Router { rollout, ..*router })
+                || has_canary(&Router { owner: Owner::Rollout(rollout), ..*router })
                 || (*other < key && !has_canary(router)))
     };
     stores.networks.sharing(key, &targets.service).find(goes_first).map(|other| other.name.clone())

@@ -54,7 +54,7 @@ pub enum Action {
     /// Delete the BatchRelease of this UID.
     Delete(Uid),
     /// Make these Services and routes say this, in an order in which no route names a missing Service.
-    Route(Targets, Routing),
+    Route(Vec<Targets>, Routing),
     /// Put the stable template back into the workload, as `sluice abort` does, and record this rejection.
     RollBack(Option<Rejection>),
     /// End the rejection, as `sluice retry` does.

@@ -1,5 +1,6 @@
 //! The front of `Rollout`: tables of single looks, walks over a small cluster, and what the original did.
 
+mod entries;
 mod fixture;
 mod recording;
 mod model;

@@ -228,9 +228,10 @@ fn a_rollback_waits_a_minute_for_a_silent_gateway() {
     roll_back(&mut world);
     network(&mut world).unconfirmed = Some("Gateway edge is behind".to_owned());
     assert_eq!(writes(&mut world), ["0: v1 hash-v2 -"]);
-    network(&mut world).route_generation = Some(9);
+    let route = engine::traffic::GatewayRoute::Http("web".to_owned());
+    network(&mut world).route_generations = [(route.clone(), 9)].into();
     reconcile(&mut world, 61);
-    assert_eq!(world.status.traffic.as_ref().and_then(|it| it.route_generation), Some(9));
+    assert_eq!(world.status.traffic.as_ref().map(|it| it.route_generations[&route]), Some(9));
     assert_eq!(writes(&mut world), ["0: promote-release"]);
 }
 

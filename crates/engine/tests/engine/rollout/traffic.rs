@@ -20,7 +20,7 @@ fn targets() -> Targets {
 pub(crate) fn routed(mut world: World) -> World {
     let steps = vec![Some(Split::share(5)), Some(Split::share(50)), None];
     let grace = SignedDuration::from_secs(3);
-    world.rollout.traffic = Some(TrafficSpec { targets: targets(), grace, steps });
+    world.rollout.traffic = Some(TrafficSpec { entries: vec![targets()], grace, steps });
     world.network = Some(Network { in_sync: true, ..Network::default() });
     let workload = world.workload.clone().expect("a workload");
     let new = if workload.marked { workload.updated } else { 0 };
@@ -38,7 +38,7 @@ pub(crate) fn shared(step: u32, weight: u8) -> World {
     };
     network(&mut world).found = routing.clone();
     world.status.traffic = Some(TrafficStatus {
-        targets: targets(),
+        entries: vec![targets()],
         routing,
         applied: Some(ago(60)),
         ..Default::default()
@@ -101,6 +101,25 @@ fn the_service_is_pinned_a_grace_period_before_the_first_new_pod() {
     world.release = None;
     ready(&mut world, 5, 0);
     assert_eq!(writes(&mut world), ["0: v1 - -", "4: create-release"]);
+}
+
+#[test]
+fn subsets_exist_a_grace_period_before_and_after_a_pin_names_them() {
+    let entries = vec![Targets { canary: engine::traffic::CanaryService::Disabled, ..targets() }];
+    let mut world = routed(rolling(1, StepState::BeforeStepUpgrade));
+    world.rollout.traffic.as_mut().unwrap().entries.clone_from(&entries);
+    world.release = None;
+    ready(&mut world, 5, 0);
+    let mut without_new_pods = world.clone();
+    assert_eq!(writes(&mut world), ["0: - all -", "4: v1 all -", "8: create-release"]);
+    without_new_pods.rollout.steps.as_mut().unwrap()[0].replicas = Int(0);
+    assert_eq!(writes(&mut without_new_pods), ["0: create-release"]);
+
+    let mut world = shared(2, 50);
+    let record = world.status.traffic.as_mut().unwrap();
+    (record.entries, record.routing.canary, record.routing.split) = (entries, None, None);
+    world.rollout.disabled = true;
+    assert_eq!(writes(&mut world)[..2], ["0: - all -", "4: - - -"]);
 }
 
 #[test]
@@ -168,7 +187,7 @@ fn what_somebody_has_undone_is_written_again() {
     let decision = decide(&world, now());
     let traffic = decision.status.traffic.expect("it stays");
     assert_eq!(traffic.applied, None);
-    assert_eq!(decision.action, Some(Action::Route(targets(), traffic.routing)));
+    assert_eq!(decision.action, Some(Action::Route(vec![targets()], traffic.routing)));
 }
 
 #[test]
@@ -315,6 +334,47 @@ fn an_upgrade_starts_no_release_of_a_rollout_that_was_not_served() {
         world.rollout.generation += 1;
         assert_eq!(writes(&mut world), after_edit);
     }
+}
+
+/// As an operator leaves it that finds a mistake in its routing.
+fn refused_before(mut world: World) -> World {
+    let mut before = world.clone();
+    before.rollout.steps = Err("TrafficRoutings are not set".to_owned());
+    (before.rollout.traffic, before.network, before.status.traffic) = (None, None, None);
+    world.status = decide(&before, now()).status;
+    world
+}
+
+#[test]
+fn an_upgrade_moves_nothing_of_a_rollout_that_was_invalid_until_an_edit() {
+    let mut left_over = routed(healthy());
+    network(&mut left_over).found = shared(1, 5).status.traffic.expect("routed").routing;
+    let mut rolled_back = shared(1, 5);
+    roll_back(&mut rolled_back);
+    let in_step = routed(rolling(1, StepState::StepUpgrade));
+    for world in [routed(changed()), in_step, left_over, rolled_back] {
+        let mut world = refused_before(world);
+        // The routes are listed after the Rollout.
+        world.status = decide(&World { network: None, ..world.clone() }, now()).status;
+        for _ in 0..3 {
+            let decision = decide(&world, now());
+            assert_eq!(decision.action, None);
+            world.status = decision.status;
+        }
+        assert!(world.status.message.contains("edit the Rollout"), "{}", world.status.message);
+        world.rollout.generation += 1;
+        assert_ne!(writes(&mut world), [""; 0]);
+    }
+}
+
+#[test]
+fn after_an_upgrade_a_rollback_or_a_rollout_at_rest_needs_no_edit() {
+    let mut world = refused_before(shared(1, 5));
+    world.status = decide(&world, now()).status;
+    roll_back(&mut world);
+    assert_ne!(writes(&mut world), [""; 0]);
+    let at_rest = decide(&refused_before(routed(healthy())), now());
+    assert_eq!((at_rest.action, at_rest.status.message.as_str()), (None, "rollout is healthy"));
 }
 
 #[test]

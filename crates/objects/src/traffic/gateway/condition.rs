@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use serde_json::Value;
 
+use super::grpc;
 use super::pattern::Pattern;
 use crate::traffic::text;
 
@@ -27,6 +28,10 @@ pub(super) struct Condition<'a> {
 impl<'a> Condition<'a> {
     pub(super) fn read(field: &'a str, written: &'a Value) -> Self {
         let kind = written["type"].as_str().unwrap_or(if field == "path" { PREFIX } else { EXACT });
+        Self::of_kind(field, kind, written)
+    }
+
+    pub(super) fn of_kind(field: &'a str, kind: &'a str, written: &'a Value) -> Self {
         let value = text(written.get("value").unwrap_or(written));
         let pattern = (kind == PATTERN).then(|| Rc::new(Pattern::new(value, field == "path")));
         Self { field, name: text(&written["name"]), kind, value, written, pattern }
@@ -71,6 +76,10 @@ impl<'a> Condition<'a> {
                 }
                 (Some(pattern), None) => pattern.accepts(other.value) == Some(false),
                 (None, Some(_)) => other.excludes(self),
+                // To Traefik, the method `Get` also fits a call of `GetAll`.
+                (None, None) if self.field == grpc::METHOD => {
+                    !self.value.starts_with(other.value) && !other.value.starts_with(self.value)
+                }
                 (None, None) => !self.implies(other) && !other.implies(self),
             }
     }

@@ -12,7 +12,7 @@ use super::pattern::Pattern;
 use super::plan::{self, Place};
 use super::record::Record;
 use super::requests::Requests;
-use super::{Sides, backends, filters, identity, weights};
+use super::{Sides, backends, filters, grpc, identity, weights};
 use crate::traffic::{canary_name, text};
 
 const MAX_NAME: usize = 253;
@@ -23,7 +23,10 @@ pub(super) fn for_matches(
     sides: &Sides,
     step: &StepRules,
 ) -> Result<(Vec<Value>, Place), String> {
-    let matches = step_matches(rules, step);
+    let matches = match sides.is_grpc {
+        true => step.matches.iter().map(grpc::of_step).collect::<Result<_, _>>()?,
+        false => step_matches(rules, step),
+    };
     let plan_at = |place| plan::stand_ins(rules, sides, &matches, place).map(|it| (it, place));
     // At the end, they leave the user's rules the indices that patches and metrics know them by.
     let (stand_ins, place) = plan_at(Place::Last).or_else(|_| plan_at(Place::First))?;
@@ -39,7 +42,7 @@ pub(super) fn for_matches(
         let rule = &rules[stand_in.rule];
         let mut copy = rule.clone();
         copy["matches"] =
-            stand_in.matches.iter().map(Requests::to_match).collect::<Result<_, _>>()?;
+            stand_in.matches.iter().map(|it| sides.to_match(it)).collect::<Result<_, _>>()?;
         if sides.is_served_by(rule) {
             lead_to_canary(&mut copy, sides, step.header_changes.as_ref())?;
         }

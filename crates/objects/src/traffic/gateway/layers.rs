@@ -10,9 +10,9 @@ use super::{Sides, names_canary, record, rules, weights, with_share, without_sha
 use crate::traffic::Share;
 
 /// The route without the canary Service, and with the user's weights.
-pub(in crate::traffic) fn restored(route: &Value, service: &str) -> Value {
-    let (route, later) = without_later(route, service);
-    later.iter().fold(without_share(&route, service), |route, (other, share)| {
+pub(in crate::traffic) fn restored(route: &Value, sides: &Sides) -> Value {
+    let (route, later) = without_later(route, sides);
+    later.iter().fold(without_share(&route, sides), |route, (other, share)| {
         // An edit may have left no room for its rules. Its own Rollout reports that.
         let plain = share.weight.map(|it| Share { weight: Some(it), ..Share::default() });
         let routed =
@@ -27,31 +27,32 @@ pub(in crate::traffic) fn restored(route: &Value, service: &str) -> Value {
 /// What the route cannot express, and the remedy.
 pub(in crate::traffic) fn routed(
     own: &Value,
-    service: &str,
+    sides: &Sides,
     share: &Share,
 ) -> Result<Value, String> {
-    let (own, later) = without_later(own, service);
-    later.iter().try_fold(with_share(&own, service, share)?, |route, (other, share)| {
+    let (own, later) = without_later(own, sides);
+    later.iter().try_fold(with_share(&own, sides, share)?, |route, (other, share)| {
         with_share(&route, other, share).map_err(|_| {
             format!(
-                "has no room beside the rules or weights that the release of Service {other} has \
-                 changed; let that end first"
+                "has no room beside the rules or weights that the release of Service {} has \
+                 changed; let that end first",
+                other.stable
             )
         })
     })
 }
 
-/// The route without the releases after that of `service`, and their Services and shares in order.
-fn without_later(route: &Value, service: &str) -> (Value, Vec<(String, Share)>) {
+/// The route without the releases after that of `sides`, and their sides and shares in order.
+fn without_later(route: &Value, sides: &Sides) -> (Value, Vec<(Sides, Share)>) {
     let (mut route, mut later) = (route.clone(), Vec::new());
     for (other, record) in record::all(&route).into_iter().rev() {
+        let other = sides.recorded(&other, &record);
         let of_step = StepRules { matches: record.matches, header_changes: record.header_changes };
         // Up to 0.7.0, a record lacked its step's rules. Its own Rollout writes it again.
         let is_complete = record.step.is_none() || !of_step.is_empty();
-        if other.as_str() > service && is_complete && names_canary(&route, &other) {
-            let sides = Sides::of(&route, &other);
-            let split = rules(&route).iter().filter(|rule| sides.are_both_in(rule));
-            let weight = split.filter_map(|rule| weights::percent(rule, &sides)).min();
+        if other.stable > sides.stable && is_complete && names_canary(&route, &other) {
+            let split = rules(&route).iter().filter(|rule| other.are_both_in(rule));
+            let weight = split.filter_map(|rule| weights::percent(rule, &other)).min();
             route = without_share(&route, &other);
             later.insert(0, (other, Share { weight, step: record.step, rules: of_step }));
         }

@@ -1,4 +1,4 @@
-//! The user's HTTPRoute, with and without the canary Service.
+//! The user's HTTPRoute or GRPCRoute, with and without the canary Service.
 //!
 //! Every routing starts from the restored route, so it depends on the user's rules and one step alone. All that
 //! the API server would default is written out, so that a stored route equals the computed one.
@@ -6,25 +6,27 @@
 mod condition;
 mod copies;
 mod filters;
+mod grpc;
 mod layers;
-mod pattern;
+pub(super) mod pattern;
 mod plan;
 mod record;
 mod requests;
 mod status;
 mod weights;
 
-use engine::traffic::Split;
+use engine::traffic::{Split, Targets};
 use resources::canonical::fingerprint;
 use serde_json::Value;
 
 pub(super) use self::layers::{restored, routed};
 use self::plan::Place;
 use self::record::Record;
+use self::requests::Requests;
 
-use super::{Share, canary_name, items, text};
+use super::{Part, Share, canary_name, items, text};
 
-/// The limits of the HTTPRoute's schema.
+/// The limits of the routes' schemas.
 const MAX_RULES: usize = 16;
 const MAX_BACKENDS: usize = 16;
 const MAX_MATCHES_OF_RULE: usize = 64;
@@ -32,18 +34,37 @@ const MAX_MATCHES: usize = 128;
 /// For filters, for the conditions of one kind in a match, and for a modifier's lists.
 const MAX_ITEMS: usize = 16;
 
-/// Tells the backends of one stable Service and its canary Service.
+/// Tells the backends of one stable Service and its canary Service in a route.
 #[derive(Clone, Debug)]
-struct Sides {
+pub(super) struct Sides {
     namespace: String,
     stable: String,
-    canary: String,
+    pub(super) canary: String,
+    is_grpc: bool,
 }
 
 impl Sides {
-    fn of(route: &Value, service: &str) -> Self {
-        let namespace = text(&route["metadata"]["namespace"]).to_owned();
-        Self { namespace, stable: service.to_owned(), canary: canary_name(service) }
+    pub(super) fn of(route: &Value, part: Part, targets: &Targets) -> Self {
+        Self {
+            namespace: text(&route["metadata"]["namespace"]).to_owned(),
+            stable: targets.service.clone(),
+            canary: targets.canary_service().unwrap_or_else(|| canary_name(&targets.service)),
+            is_grpc: part == Part::GrpcRoute,
+        }
+    }
+
+    /// Those that a record in the same route is about.
+    fn recorded(&self, service: &str, record: &Record) -> Self {
+        let canary = record.preview.clone().unwrap_or_else(|| canary_name(service));
+        Self { stable: service.to_owned(), canary, ..self.clone() }
+    }
+
+    fn kind(&self) -> &'static str {
+        if self.is_grpc { "GRPCRoute" } else { "HTTPRoute" }
+    }
+
+    fn to_match(&self, requests: &Requests<'_>) -> Result<Value, String> {
+        if self.is_grpc { grpc::to_match(requests) } else { requests.to_match() }
     }
 
     fn names(&self, backend: &Value, service: &str) -> bool {
@@ -98,22 +119,22 @@ pub(super) fn is_recorded(route: &Value, service: &str) -> bool {
 }
 
 /// Whether a backend is the canary Service.
-pub(super) fn names_canary(route: &Value, service: &str) -> bool {
-    let sides = Sides::of(route, service);
+pub(super) fn names_canary(route: &Value, sides: &Sides) -> bool {
     rules(route).iter().any(|rule| sides.has_canary(rule))
 }
 
 /// Undoes [`with_share`], and keeps what the user has edited since.
-fn without_share(route: &Value, service: &str) -> Value {
-    let sides = Sides::of(route, service);
+fn without_share(route: &Value, sides: &Sides) -> Value {
+    let service = &sides.stable;
     let mut record = record::all(route).remove(service);
+    let sides = &record.as_ref().map_or_else(|| sides.clone(), |it| sides.recorded(service, it));
     let mut restored = route.clone();
     if let Some(rules) = restored.pointer_mut("/spec/rules").and_then(Value::as_array_mut) {
-        copies::remove(rules, &sides, record.as_ref());
+        copies::remove(rules, sides, record.as_ref());
         for rule in rules {
             weights::unsplit(
                 rule,
-                &sides,
+                sides,
                 record.as_mut().map_or(&mut Vec::new(), |it| &mut it.weights),
             );
         }
@@ -123,18 +144,19 @@ fn without_share(route: &Value, service: &str) -> Value {
 }
 
 /// Makes and records one Service's changes.
-fn with_share(own: &Value, service: &str, share: &Share) -> Result<Value, String> {
-    let sides = Sides::of(own, service);
-    let others = record::all(own).into_keys().map(|other| Sides::of(own, &other));
-    let others: Vec<Sides> = others.collect();
+fn with_share(own: &Value, sides: &Sides, share: &Share) -> Result<Value, String> {
+    let service = &sides.stable;
+    let others =
+        Vec::from_iter(record::all(own).iter().map(|(it, record)| sides.recorded(it, record)));
     let mut all = rules(own).to_vec();
     if !all.iter().any(|rule| sides.is_served_by(rule)) {
         return Err(format!(
             "has no backend with a weight that leads to Service {service}; add one"
         ));
     }
-    let (added, place) = copies::for_matches(&all, &sides, &share.rules)?;
+    let (added, place) = copies::for_matches(&all, sides, &share.rules)?;
     let mut record = Record {
+        preview: Some(sides.canary.clone()).filter(|it| *it != canary_name(service)),
         step: share.step,
         matches: share.rules.matches.clone(),
         header_changes: share.rules.header_changes.clone(),
@@ -152,7 +174,7 @@ fn with_share(own: &Value, service: &str, share: &Share) -> Result<Value, String
             }
             record.weights.push(weights::split(
                 rule,
-                &sides,
+                sides,
                 percent,
                 share.rules.header_changes.as_ref(),
             )?);
@@ -160,7 +182,7 @@ fn with_share(own: &Value, service: &str, share: &Share) -> Result<Value, String
     }
     let at = if place == Place::First { 0 } else { all.len() };
     all.splice(at..at, added);
-    check_limits(&all)?;
+    check_limits(&all, sides.kind())?;
     let mut routed = own.clone();
     routed["spec"]["rules"] = all.into();
     record::store(&mut routed, service, Some(record));
@@ -168,19 +190,18 @@ fn with_share(own: &Value, service: &str, share: &Share) -> Result<Value, String
 }
 
 /// What the route sends to the canary Service. Where its rules differ, the largest share counts.
-pub(super) fn split(route: &Value, service: &str) -> Option<Split> {
-    let sides = Sides::of(route, service);
-    let record = record::all(route).remove(service);
+pub(super) fn split(route: &Value, sides: &Sides) -> Option<Split> {
+    let record = record::all(route).remove(&sides.stable);
     // A copy for matches has no stable backend, and gets no ordinary request.
     let has_no_copies = record.as_ref().is_some_and(|it| it.added.is_empty());
     let ordinary = rules(route).iter().filter(|rule| has_no_copies || sides.are_both_in(rule));
-    let weight = ordinary.filter_map(|rule| weights::percent(rule, &sides)).max();
+    let weight = ordinary.filter_map(|rule| weights::percent(rule, sides)).max();
     let rules_of = record.and_then(|it| it.step);
     let weight = weight.or(rules_of.is_none().then_some(0));
-    names_canary(route, service).then_some(Split { weight, rules_of })
+    names_canary(route, sides).then_some(Split { weight, rules_of })
 }
 
-fn check_limits(rules: &[Value]) -> Result<(), String> {
+fn check_limits(rules: &[Value], kind: &str) -> Result<(), String> {
     let matches = rules.iter().map(|rule| items(&rule["matches"]).len());
     let backends = rules.iter().map(|rule| backends(rule).len());
     let counts = [
@@ -191,7 +212,7 @@ fn check_limits(rules: &[Value]) -> Result<(), String> {
     ];
     match counts.into_iter().find(|(count, limit, _)| count > limit) {
         Some((count, limit, what)) => Err(format!(
-            "would have {count} {what}, and may have {limit}; move some to another HTTPRoute"
+            "would have {count} {what}, and may have {limit}; move some to another {kind}"
         )),
         None => Ok(()),
     }

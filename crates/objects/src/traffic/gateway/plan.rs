@@ -62,6 +62,7 @@ pub(super) fn stand_ins<'a>(
     for one in own.iter().flatten() {
         selected.extend(step.iter().filter_map(|step| Some((one.and(step)?, step))));
     }
+    let of_traefik = if sides.is_grpc { Precedence::Longest } else { Precedence::Summed };
     let mut plan = Plan { rules, own: &own, sides, place, added: Vec::new() };
     loop {
         let mut trials = selected.clone();
@@ -73,12 +74,13 @@ pub(super) fn stand_ins<'a>(
         // What cannot be corrected may yet be covered by a match that is added later.
         let (before, mut outcome) = (plan.size(), Ok(()));
         for (requests, step) in &trials {
-            for precedence in [Precedence::Specified, Precedence::Summed] {
+            for precedence in [Precedence::Specified, of_traefik] {
                 outcome = outcome.and(plan.correct(requests, step, precedence));
             }
             if plan.size() > MAX_MATCHES {
                 return Err(format!(
-                    "would have more than {MAX_MATCHES} matches; move some to another HTTPRoute"
+                    "would have more than {MAX_MATCHES} matches; move some to another {}",
+                    sides.kind()
                 ));
             }
         }
@@ -129,13 +131,16 @@ impl<'a> Plan<'_, 'a> {
         };
         let rule = owner.rule;
         let candidates = [step, requests].map(|it| owner.requests.and(it));
+        let place = match self.sides.is_grpc {
+            true => format!("the calls of spec.rules[{rule}]"),
+            false => format!("the path {}", requests.path().value),
+        };
         let mut why = format!(
-            "has overlapping rules for the path {}, whose order the step's matches would change; \
-             let the step match only by a header that no rule names",
-            requests.path().value
+            "has overlapping rules for {place}, whose order the step's matches would change; \
+             let the step match only by a header that no rule names"
         );
         for candidate in candidates.into_iter().flatten() {
-            match candidate.to_match() {
+            match self.sides.to_match(&candidate) {
                 Err(clash) => why = clash,
                 Ok(_) if self.has(rule, &candidate) => {}
                 Ok(_) => {

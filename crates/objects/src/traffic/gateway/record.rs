@@ -1,4 +1,4 @@
-//! The annotation that says what Sluice has changed in an HTTPRoute.
+//! The annotation that says what Sluice has changed in an HTTPRoute or GRPCRoute.
 //!
 //! It has an entry for each stable Service, because the Rollouts of several may share a route.
 
@@ -16,6 +16,9 @@ const ANNOTATION: &str = "sluice.dev/canary-routes";
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub(super) struct Record {
+    /// The Service of the new Pods, unless it is `SERVICE-canary`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) preview: Option<String>,
     /// The step whose matches apply.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) step: Option<u32>,

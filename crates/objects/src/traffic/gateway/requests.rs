@@ -4,8 +4,8 @@ use std::sync::LazyLock;
 
 use serde_json::{Value, json};
 
-use super::MAX_ITEMS;
 use super::condition::{Condition, EXACT, PATTERN, PREFIX};
+use super::{MAX_ITEMS, grpc};
 use crate::traffic::items;
 
 const LISTS: [&str; 2] = ["headers", "queryParams"];
@@ -23,12 +23,18 @@ pub(super) enum Precedence {
     Specified,
     /// Traefik adds up points, so that several small conditions can outweigh a greater one.
     Summed,
+    /// For a GRPCRoute, Traefik prefers the match that is longer when written out.
+    Longest,
 }
 
 impl<'a> Requests<'a> {
     pub(super) fn of_match(written: &'a Value) -> Self {
         let mut all = Vec::new();
         for (field, value) in written.as_object().into_iter().flatten() {
+            if field == "method" && value.is_object() {
+                all.extend(grpc::conditions(value));
+                continue;
+            }
             let list = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
             all.extend(list.iter().map(|it| Condition::read(field, it)));
         }
@@ -81,8 +87,11 @@ impl<'a> Requests<'a> {
         };
         match precedence {
             Precedence::Specified => {
-                [kind, path.value.len(), method, headers, queries, rules_after]
+                // A match has either the fields of HTTP or those of gRPC.
+                let [service, call] = grpc::lengths(self).map(Option::unwrap_or_default);
+                [kind, path.value.len() + service, method + call, headers, queries, rules_after]
             }
+            Precedence::Longest => [grpc::written_length(self), 0, 0, 0, 0, 0],
             Precedence::Summed => {
                 [points + 1000 * method + 100 * headers + 10 * queries + rules_after, 0, 0, 0, 0, 0]
             }
@@ -109,7 +118,7 @@ impl<'a> Requests<'a> {
         }
     }
 
-    fn on(&self, field: &str) -> impl Iterator<Item = &Condition<'a>> {
+    pub(super) fn on(&self, field: &str) -> impl Iterator<Item = &Condition<'a>> {
         self.0.iter().filter(move |it| it.field == field)
     }
 }
@@ -120,6 +129,11 @@ fn clash(one: &Condition<'_>, other: &Condition<'_>) -> String {
             "would need a match for both the paths {} and {}, and a match has only one; \
              let the step match by headers or query parameters",
             one.value, other.value
+        ),
+        grpc::SERVICE | grpc::METHOD => format!(
+            "would need a match for both the {}s {} and {}, and a match has only one; let the step \
+             match only by headers",
+            one.field, one.value, other.value
         ),
         _ => format!(
             "has a rule that matches {} too, which a match may name only once; use another name",

@@ -1,70 +1,87 @@
-//! What the Gateways say about an HTTPRoute.
+//! What the Gateways say about a route.
 //!
 //! Controllers leave entries in a route's status when they are replaced, or when a parent is edited. Those
 //! never confirm anything again.
 
 use engine::reason::Reason;
-use engine::traffic::TrafficProblem;
+use engine::traffic::{GatewayRoute, Generations, TrafficProblem};
+use resources::rollout::traffic::TrafficStatus;
 use serde_json::Value;
 
 use super::{Sides, backends, rules};
 use crate::traffic::{Part, Router, items, text};
 
 impl Router<'_> {
-    /// `metadata.generation` of the HTTPRoute.
-    pub fn route_generation(&self) -> Option<i64> {
-        self.get(Part::HttpRoute)?["metadata"]["generation"].as_i64()
+    /// The HTTPRoute and the GRPCRoute, where they exist.
+    pub(in crate::traffic) fn gateway_routes(&self) -> impl Iterator<Item = (Part, &Value)> {
+        Part::GATEWAY_ROUTES.into_iter().filter_map(|part| Some((part, self.get(part)?)))
+    }
+
+    /// `metadata.generation` of each of Gateway API's routes.
+    pub fn route_generations(&self) -> Generations {
+        let of_route = |(part, route)| Some((key(part, route), generation(route)?));
+        self.gateway_routes().filter_map(of_route).collect()
     }
 
     /// What a Gateway has yet to confirm. Faults that the route has without the canary Service hold nothing up,
     /// and neither does a Gateway whose status is missing or stale.
     pub(crate) fn unconfirmed_by_gateway(&self) -> Option<String> {
-        let route = self.get(Part::HttpRoute)?;
-        let (sides, name) =
-            (Sides::of(route, &self.targets.service), text(&route["metadata"]["name"]));
-        newest_entries(route).filter(|entry| !self.is_stale(entry)).find_map(|entry| {
-            let gateway = title(entry);
-            if is_behind(entry, self.route_generation()) {
-                return Some(format!(
-                    "{gateway} has not seen the latest change of HTTPRoute {name}"
-                ));
+        self.status_entries(false).find_map(|(part, route, entry)| {
+            let (gateway, name) = (title(entry), self.title(part));
+            if is_behind(entry, generation(route)) {
+                return Some(format!("{gateway} has not seen the latest change of {name}"));
             }
+            let sides = Sides::of(route, part, self.targets);
             let refusal =
                 items(&entry["conditions"]).iter().find(|it| refuses_canary(it, route, &sides))?;
             let (reason, message) = (text(&refusal["reason"]), text(&refusal["message"]));
-            Some(format!("{gateway} reports {reason} for HTTPRoute {name}: {message}"))
+            Some(format!("{gateway} reports {reason} for {name}: {message}"))
         })
     }
 
-    /// Whether a Gateway has accepted the HTTPRoute.
+    /// Whether each route has a Gateway that has accepted it.
     pub(crate) fn is_accepted_by_gateway(&self) -> bool {
         let accepts = |entry: &Value| {
             items(&entry["conditions"])
                 .iter()
                 .any(|it| it["type"] == "Accepted" && it["status"] == "True")
         };
-        self.get(Part::HttpRoute).is_some_and(|route| newest_entries(route).any(accepts))
+        self.gateway_routes().all(|(_, route)| newest_entries(route).any(accepts))
     }
 
     /// The warning for a parent that has only stale entries.
-    pub fn stale_status(&self) -> Option<TrafficProblem> {
-        let route = self.get(Part::HttpRoute)?;
-        let gateway = title(newest_entries(route).find(|entry| self.is_stale(entry))?);
+    pub(in crate::traffic) fn stale_gateway_status(&self) -> Option<TrafficProblem> {
+        let (part, _, entry) = self.status_entries(true).next()?;
         let message = format!(
-            "{gateway} has stopped confirming changes of HTTPRoute {}, so only the grace period is waited \
-             for; check its controller, or remove that parent",
-            text(&route["metadata"]["name"])
+            "{} has stopped confirming changes of {}, so only the grace period is waited for; check its \
+             controller, or remove that parent",
+            title(entry),
+            self.title(part)
         );
         Some(TrafficProblem { reason: Reason::StaleRouteStatus, message })
     }
 
-    /// Whether the entry was behind before the release changed the route.
-    fn is_stale(&self, entry: &Value) -> bool {
-        let first =
-            self.rollout.status.as_ref().and_then(|it| it.traffic.as_ref()?.route_generation);
-        // A route that is created again counts from 1.
-        is_behind(entry, first.min(self.route_generation()))
+    /// The entries that are `stale`, or are not, each after its route. A stale one was behind before the release
+    /// changed the route.
+    fn status_entries(&self, stale: bool) -> impl Iterator<Item = (Part, &Value, &Value)> {
+        let recorded = self.owner.recorded(&self.targets.service);
+        let before = recorded.map(TrafficStatus::route_generations).unwrap_or_default();
+        self.gateway_routes().flat_map(move |(part, route)| {
+            // A route that is created again counts from 1.
+            let first = before.get(&key(part, route)).copied().min(generation(route));
+            let entries = newest_entries(route).filter(move |it| is_behind(it, first) == stale);
+            entries.map(move |entry| (part, route, entry))
+        })
     }
+}
+
+fn key(part: Part, route: &Value) -> GatewayRoute {
+    let name = text(&route["metadata"]["name"]).to_owned();
+    if part == Part::GrpcRoute { GatewayRoute::Grpc(name) } else { GatewayRoute::Http(name) }
+}
+
+fn generation(route: &Value) -> Option<i64> {
+    route["metadata"]["generation"].as_i64()
 }
 
 /// One entry for each parent that the route names, and that has any.

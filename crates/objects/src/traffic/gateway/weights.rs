@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::record::Weights;
 use super::{Sides, backends, copies, filters, identity};
-use crate::traffic::remove;
+use crate::traffic::{remove, rounded_percent};
 
 /// The limit of the HTTPRoute's schema.
 const MAX_WEIGHT: u64 = 1_000_000;
@@ -152,8 +152,7 @@ pub(super) fn percent(rule: &Value, sides: &Sides) -> Option<u8> {
         backends(rule).iter().filter(|it| is(sides, it)).map(of).reduce(|one, other| one + other)
     };
     let (stable, canary) = (sum(Sides::is_stable).unwrap_or(0), sum(Sides::is_canary)?);
-    let nearest = (100 * canary + (stable + canary) / 2).checked_div(stable + canary)?;
-    u8::try_from(nearest.clamp(canary.min(1), 100 - stable.min(1))).ok()
+    rounded_percent(canary, stable)
 }
 
 fn greatest_divisor(one: u64, other: u64) -> u64 {

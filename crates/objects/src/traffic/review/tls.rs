@@ -42,7 +42,8 @@ fn routed_ports<'a>(router: &'a Router<'_>) -> Option<Vec<&'a str>> {
         router.gateway_routes().any(|(_, route)| {
             let mut backends =
                 items(&route["spec"]["rules"]).iter().flat_map(|it| items(&it["backendRefs"]));
-            backends.any(|it| names(it, route, &router.targets.service) && it["port"] == port["port"])
+            backends
+                .any(|it| names(it, route, &router.targets.service) && it["port"] == port["port"])
         })
     };
     Some(

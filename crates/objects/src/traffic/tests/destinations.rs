@@ -7,7 +7,7 @@ use resources::rollout::traffic::StepRules;
 use serde_json::{Value, json};
 
 use super::evaluator::{Destination, Gateway, Request};
-use super::{backend, by_header, object, rule};
+use super::{backend, by_header, object, rule, sides};
 use crate::traffic::Share;
 use crate::traffic::gateway::{restored, routed, split};
 
@@ -162,9 +162,9 @@ fn compare(rng: &mut Rng, own: &Value, now: &Value, steps: &[(&str, &Share)]) {
 
 /// Routes a step of `web`, and checks every destination and the way back.
 fn check(rng: &mut Rng, own: &Value, step: &Share) -> Result<(), String> {
-    let now = routed(own, "web", step)?;
+    let now = routed(own, &sides("web"), step)?;
     compare(rng, own, &now, &[("web", step)]);
-    assert_eq!(&restored(&now, "web"), own);
+    assert_eq!(&restored(&now, &sides("web")), own);
     Ok(())
 }
 
@@ -203,7 +203,7 @@ fn two_releases_agree_on_one_route_and_end_in_any_order() {
         let mut steps = [("web", &web), ("api", &api)];
         rng.shuffle(&mut steps);
         let write = |route: &Value, (service, step): (&str, &Share)| {
-            routed(&restored(route, service), service, step)
+            routed(&restored(route, &sides(service)), &sides(service), step)
         };
         let [Ok(first), Ok(second)] = steps.map(|it| write(&own, it)) else { continue };
         let Ok(both) = write(&first, steps[1]) else { continue };
@@ -211,8 +211,8 @@ fn two_releases_agree_on_one_route_and_end_in_any_order() {
         compare(&mut rng, &own, &both, &steps);
         for ((service, step), other_alone) in steps.into_iter().zip([second, first]) {
             assert_eq!(write(&both, (service, step)).as_ref(), Ok(&both));
-            assert_eq!(split(&both, service).unwrap().weight, step.weight);
-            assert_eq!(restored(&both, service), other_alone);
+            assert_eq!(split(&both, &sides(service)).unwrap().weight, step.weight);
+            assert_eq!(restored(&both, &sides(service)), other_alone);
         }
     }
     assert!(accepted > 60, "{accepted} accepted");

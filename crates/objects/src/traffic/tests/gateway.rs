@@ -1,6 +1,6 @@
 use serde_json::{Value, json};
 
-use super::{Part, Site, backend, by_header, rule};
+use super::{Part, Site, backend, by_header, rule, sides};
 
 fn twenty() -> Value {
     json!([{"traffic": "20%"}])
@@ -216,11 +216,13 @@ fn the_releases_of_two_services_share_a_route() {
     let mut share = site.ask(|it| it.share(site.spec().steps[0].unwrap()));
     share.weight = Some(20);
     let own = &site.objects[&Part::HttpRoute];
-    let route = |it: &Value, service| routed(&restored(it, service), service, &share).unwrap();
+    let route = |it: &Value, service| {
+        routed(&restored(it, &sides(service)), &sides(service), &share).unwrap()
+    };
     let both = route(&route(own, "web"), "api");
     assert_eq!([&route(&both, "web"), &route(&both, "api")], [&both; 2]);
-    assert_eq!(restored(&both, "web"), route(own, "api"));
-    assert_eq!(&restored(&restored(&both, "web"), "api"), own);
+    assert_eq!(restored(&both, &sides("web")), route(own, "api"));
+    assert_eq!(&restored(&restored(&both, &sides("web")), &sides("api")), own);
 }
 
 #[test]

@@ -1,21 +1,27 @@
 //! The providers, through the [`Router`] and a store that applies its writes.
 
 mod destinations;
+mod entries;
 mod evaluator;
 mod gateway;
 mod generated;
+mod grpc;
 mod ingress;
+mod istio;
+mod preview;
 mod properties;
-pub(super) mod provider;
+mod reader;
 mod review;
 mod route_status;
+mod scripts;
 mod service;
 
 use engine::traffic::{CanaryPods, Routing, Split, Targets, TrafficSpec};
 use resources::rollout::Rollout;
 use serde_json::{Value, json};
 
-use super::{Change, Objects, Part, Router, Write, items};
+use super::script::Scripts;
+use super::{Change, Objects, Owner, Part, Router, Write, items};
 
 #[derive(Clone)]
 struct Site {
@@ -57,8 +63,13 @@ impl Site {
     }
 
     fn ask<T>(&self, what: impl FnOnce(Router<'_>) -> T) -> T {
-        let targets: Targets = self.spec().targets;
-        what(Router { rollout: &self.rollout, targets: &targets, objects: &self.objects })
+        let targets: Targets = self.spec().entries.remove(0);
+        what(Router {
+            owner: Owner::Rollout(&self.rollout),
+            targets: &targets,
+            objects: &self.objects,
+            scripts: Scripts::NONE,
+        })
     }
 
     fn problem(&self) -> String {
@@ -120,6 +131,12 @@ fn routing(split: Option<Split>) -> Routing {
 fn object(name: &str, spec: &Value) -> Value {
     let metadata = json!({"namespace": "shop", "name": name, "uid": name, "resourceVersion": "1"});
     json!({"metadata": metadata, "spec": spec})
+}
+
+/// Those of a Service in an HTTPRoute.
+fn sides(service: &str) -> super::gateway::Sides {
+    let targets = Targets { service: service.to_owned(), ..Targets::default() };
+    super::gateway::Sides::of(&object("shop", &Value::Null), Part::HttpRoute, &targets)
 }
 
 fn backend(name: &str, weight: u64) -> Value {

@@ -10,7 +10,8 @@ fn verdict(entries: &[(&str, Option<&str>, i64)]) -> (bool, bool) {
     site.step(1);
     assert!(!site.ask(|it| it.is_served()), "no Gateway has accepted it");
     site.rollout.status =
-        serde_json::from_value(json!({"traffic": {"routeGeneration": 5}})).unwrap();
+        serde_json::from_value(json!({"traffic": {"httpRoute": "shop", "routeGeneration": 5}}))
+            .unwrap();
     let entries = entries.iter().map(|(name, listener, seen)| {
         let accepted = json!({"type": "Accepted", "status": "True", "observedGeneration": seen});
         json!({"parentRef": {"name": name, "sectionName": listener}, "conditions": [accepted]})

@@ -4,51 +4,56 @@
 //! watch. Validation and the engine both go through [`check`], so they refuse the same.
 
 mod dropped;
+pub(crate) mod entries;
+mod grpc;
 mod ingress;
 pub mod kinds;
+mod pruned;
+mod membership;
 mod rules;
+mod selectors;
 mod shape;
 mod status;
-mod step;
+mod status_entry;
+pub(crate) mod step;
 mod targets;
 
 use std::collections::BTreeMap;
 
 use engine::front::Style;
 use engine::quantity::IntOrPercent;
-use engine::traffic::{Split, TrafficSpec};
+pub use engine::traffic::CANARY_SUFFIX;
+use engine::traffic::{CanaryService, IngressClass, Split, Targets, TrafficSpec};
 use kube::ResourceExt;
 use serde_json::Value;
 
 pub use self::dropped::dropped;
+pub use self::membership::{SharedRouting, shared};
+pub use self::pruned::{needs_new_fields, recorded};
 pub use self::rules::{
     COOKIE_HEADER, Header, HeaderChanges, PathMatch, PathMatchType, RequestMatch, StepRules,
     ValueMatch, ValueMatchType,
 };
-pub use self::status::{NetworkRef, TrafficShare, TrafficStatus, TrafficWarning};
+pub use self::status::{TrafficShare, TrafficStatus, TrafficWarning};
+pub use self::status_entry::{NetworkRef, TrafficEntry};
 use super::names::TRAFFIC_ROUTING;
 use super::spec::{CanaryStep, CanaryStrategy, Rollout};
-use crate::finding::{Finding, FindingKind, Severity};
+use crate::finding::{Finding, Severity};
 use crate::replicas::count;
-
-/// What the names of the canary Service and the canary Ingress add to those of the user's.
-pub const CANARY_SUFFIX: &str = "-canary";
 
 const GATEWAY: &str = "route through Gateway API with trafficRoutings[].gateway.httpRouteName";
 
 /// The routing that a Rollout asks for; `None` without `trafficRoutings`, or without readable steps.
 ///
 /// # Errors
-/// The first thing that is refused. Features that are not served come before mistakes.
+/// The first thing that is refused.
 pub fn read(rollout: &Rollout) -> Result<Option<TrafficSpec>, Finding> {
     let strategy = &rollout.spec.strategy;
     let Ok(settings) = strategy.settings() else { return Ok(None) };
     let shared = rollout.annotations().get(TRAFFIC_ROUTING).map_or("", String::as_str);
     let mut found = Vec::new();
     let spec = check(&settings, strategy.path(), shared, &mut found);
-    found.retain(|it| it.severity == Severity::Error);
-    let first = found.into_iter().min_by_key(|it| it.kind != FindingKind::NotServed);
-    first.map_or(Ok(spec), Err)
+    found.into_iter().find(|it| it.severity == Severity::Error).map_or(Ok(spec), Err)
 }
 
 /// The rules of a step, from 1. A step that is missing or unreadable has none.
@@ -61,11 +66,18 @@ pub fn rules(rollout: &Rollout, step: u32) -> StepRules {
     read().unwrap_or_default()
 }
 
-/// Whether the Rollout sets `classType` itself. Neither the CRD nor the webhook fills it in.
-pub fn names_class(rollout: &Rollout) -> bool {
+/// Whether the Rollout sets `classType` for this Ingress. Neither the CRD nor the webhook fills it in.
+pub fn names_class(rollout: &Rollout, ingress: &str) -> bool {
     let Ok(settings) = rollout.spec.strategy.settings() else { return false };
-    let entry = settings.common.traffic_routings.as_ref().and_then(|all| all.first());
-    entry.and_then(|it| it["ingress"]["classType"].as_str()).is_some_and(|it| !it.is_empty())
+    let mut all = settings.common.traffic_routings.iter().flatten().map(|it| &it["ingress"]);
+    all.any(|it| it["name"] == ingress && it["classType"].as_str().is_some_and(|it| !it.is_empty()))
+}
+
+/// The built-in classes of the entries' Ingresses, each once.
+pub(crate) fn classes(entries: &[Targets]) -> impl Iterator<Item = IngressClass> {
+    let ingresses = || entries.iter().flat_map(|it| &it.ingress);
+    let all = IngressClass::ALL.iter().copied();
+    all.filter(move |class| ingresses().any(|it| it.class() == Some(*class)))
 }
 
 /// The labels of `patchPodTemplateMetadata`. Only the canary style has them.
@@ -80,34 +92,40 @@ pub fn canary_labels(rollout: &Rollout) -> BTreeMap<String, String> {
 
 /// Reads the routing of the strategy at `path`, and adds an error for each thing that is refused. `shared`
 /// is the annotation that names a TrafficRouting.
-pub(super) fn check(
+pub(crate) fn check(
     settings: &CanaryStrategy,
     path: &str,
     shared: &str,
     out: &mut Vec<Finding>,
 ) -> Option<TrafficSpec> {
-    let resource = "the resource TrafficRouting";
-    if settings.traffic_routing_ref.as_ref().is_some_and(|name| !name.is_empty()) {
-        out.push(not_served(format!("{path}.trafficRoutingRef"), resource));
-    } else if !shared.is_empty() {
-        out.push(not_served(format!("metadata.annotations.{TRAFFIC_ROUTING}"), resource));
-    }
-    let (entry, more) = settings.common.traffic_routings.as_ref()?.split_first()?;
-    if !more.is_empty() {
-        out.push(Finding::error(path, "Rollout currently only support single TrafficRouting."));
-    }
-    let (targets, grace) = targets::read(entry, &format!("{path}.trafficRoutings[0]"), out)?;
+    membership::check(settings, path, shared, out);
+    let list = settings.common.traffic_routings.as_ref()?;
+    let (mut entries, grace) = entries::read(list, &format!("{path}.trafficRoutings"), out)?;
     if settings.common.disable_generate_canary_service == Some(true) {
-        let what = "routing without a canary Service, as with Istio's subsets,";
-        out.push(not_served(format!("{path}.disableGenerateCanaryService"), what));
+        for entry in entries.iter_mut().filter(|it| it.canary == CanaryService::Generated) {
+            entry.canary = CanaryService::Disabled;
+        }
+        let needs_service = |it: &&Targets| {
+            it.canary == CanaryService::Disabled && (it.has_gateway() || it.ingress.is_some())
+        };
+        if let Some(Targets { service, .. }) = entries.iter().find(needs_service) {
+            let words = format!(
+                "leaves the gateway or ingress of Service {service} no way to the new Pods; remove \
+                 it, or route only through customNetworkRefs"
+            );
+            out.push(Finding::error(format!("{path}.disableGenerateCanaryService"), words));
+        }
     }
     let mut steps = Vec::new();
     for (number, step) in (1..).zip(settings.steps.iter().flatten()) {
         let path = format!("{path}.steps[{}]", number - 1);
         let mut weight = weight(step, &path, out);
         let rules = step::read(&step.common, &path, out).unwrap_or_default();
-        if let Some(target) = &targets.ingress {
-            ingress::check(&rules, target.class, &path, out);
+        for class in classes(&entries) {
+            ingress::check(&rules, class, &path, out);
+        }
+        if entries.iter().any(|it| it.grpc_route.is_some()) {
+            grpc::check(&rules, &path, out);
         }
         // In v1alpha1 the share is a `weight`.
         let has_share = step.traffic.is_some() || step.rest.contains_key("weight");
@@ -116,15 +134,19 @@ pub(super) fn check(
             out.push(Finding::error(format!("{path}.requestHeaderModifier"), words));
         }
         // As in OpenKruise Rollouts, whose users count on ordinary requests staying away.
-        if targets.http_route.is_some() && !rules.matches.is_empty() && weight.take().is_some() {
-            let words = "override the step's share of the traffic in an HTTPRoute; give the share a step of its own";
+        let has_gateway = entries.iter().any(Targets::has_gateway);
+        let mut references = entries.iter().flat_map(|it| &it.references);
+        let has_istio = references.any(|it| kinds::VIRTUAL_SERVICE.is(&it.api_version, &it.kind));
+        if (has_gateway || has_istio) && !rules.matches.is_empty() && weight.take().is_some() {
+            let words = "override the step's share of the traffic in an HTTPRoute, GRPCRoute or VirtualService; give the share a step of its own";
             out.push(Finding::warning(format!("{path}.matches"), words));
         }
         let is_routed = weight.is_some() || !rules.matches.is_empty();
         let rules_of = (!rules.is_empty()).then_some(number);
         steps.push(is_routed.then_some(Split { weight, rules_of }));
     }
-    Some(TrafficSpec { targets, grace, steps })
+    selectors::fit(settings, &entries, &mut steps, path, out);
+    Some(TrafficSpec { entries, grace, steps })
 }
 
 fn weight(step: &CanaryStep, path: &str, out: &mut Vec<Finding>) -> Option<u8> {
@@ -138,9 +160,4 @@ fn weight(step: &CanaryStep, path: &str, out: &mut Vec<Finding>) -> Option<u8> {
         out.push(Finding::error(format!("{path}.traffic"), words));
     }
     weight
-}
-
-fn not_served(path: String, what: &str) -> Finding {
-    let words = format!("{what} is not supported; leave it out and {GATEWAY}");
-    Finding { kind: FindingKind::NotServed, ..Finding::error(path, words) }
 }

@@ -1,11 +1,12 @@
 //! The status fields about traffic, and their conversion to and from the engine's types.
 
 use engine::reason::Reason;
-use engine::traffic::{self as inner, CanaryPods, IngressClass, IngressTarget, Split};
+use engine::traffic::{self as inner, CanaryPods, Generations, Split};
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::{TrafficEntry, entries};
 use crate::narrow;
 use crate::rollout::rollout_status::is_zero;
 use crate::rollout::schema;
@@ -15,20 +16,12 @@ use crate::rollout::schema;
 #[serde(rename_all = "camelCase", default)]
 #[schemars(transform = crate::schema::status)]
 pub struct TrafficStatus {
-    /// The stable Service.
-    pub service: String,
-    /// The Ingress that leads to it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub ingress: Option<String>,
-    /// The classType of that Ingress.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub ingress_class: Option<String>,
-    /// The HTTPRoute that leads to it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub http_route: Option<String>,
-    /// The objects of customNetworkRefs.
+    /// The first entry of trafficRoutings.
+    #[serde(flatten)]
+    pub first: TrafficEntry,
+    /// The entries of trafficRoutings after the first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub references: Vec<NetworkRef>,
+    pub more_entries: Vec<TrafficEntry>,
     /// The only revision that the stable Service selects.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pinned_revision: Option<String>,
@@ -57,22 +50,18 @@ pub struct TrafficStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "crate::schema::date_time")]
     pub unconfirmed_time: Option<Timestamp>,
-    /// The HTTPRoute's generation before the release changed it. A status of an older one is ignored.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub route_generation: Option<i64>,
 }
 
-/// An object that routes requests.
-#[derive(Serialize, Deserialize, Clone, Debug, Default, PartialEq, Eq, JsonSchema)]
-#[serde(rename_all = "camelCase", default)]
-#[schemars(transform = crate::schema::status)]
-pub struct NetworkRef {
-    /// Its apiVersion.
-    pub api_version: String,
-    /// Its kind.
-    pub kind: String,
-    /// Its name.
-    pub name: String,
+impl TrafficStatus {
+    /// Each route's generation before the release changed it.
+    pub fn route_generations(&self) -> Generations {
+        self.entries().flat_map(TrafficEntry::generations).collect()
+    }
+
+    /// The first entry and the others.
+    pub fn entries(&self) -> impl Iterator<Item = &TrafficEntry> {
+        [&self.first].into_iter().chain(&self.more_entries)
+    }
 }
 
 /// Where the requests for the Service go that fit no match, by the observed routes, selectors and ready Pods.
@@ -114,7 +103,8 @@ pub struct TrafficWarning {
 
 impl From<&TrafficStatus> for inner::TrafficStatus {
     fn from(status: &TrafficStatus) -> Self {
-        let class = status.ingress_class.as_deref().and_then(IngressClass::of).unwrap_or_default();
+        let mut entries = Vec::new();
+        status.entries().for_each(|it| entries::push(&mut entries, it.targets()));
         let all = status.all_revisions.then_some(CanaryPods::All);
         let split = Split {
             weight: status.weight.map(percent),
@@ -122,14 +112,7 @@ impl From<&TrafficStatus> for inner::TrafficStatus {
         };
         let is_routed = status.routed || split.weight.is_some() || split.rules_of.is_some();
         Self {
-            targets: inner::Targets {
-                service: status.service.clone(),
-                ingress: status.ingress.clone().map(|name| IngressTarget { name, class }),
-                http_route: status.http_route.clone(),
-                references: Vec::from_iter(status.references.iter().cloned().map(|it| {
-                    inner::NetworkRef { api_version: it.api_version, kind: it.kind, name: it.name }
-                })),
-            },
+            entries,
             routing: inner::Routing {
                 pin: status.pinned_revision.clone(),
                 canary: all.or(status.canary_revision.clone().map(CanaryPods::Revision)),
@@ -137,25 +120,24 @@ impl From<&TrafficStatus> for inner::TrafficStatus {
             },
             applied: status.applied_time,
             unconfirmed_since: status.unconfirmed_time,
-            route_generation: status.route_generation,
+            route_generations: status.route_generations(),
         }
     }
 }
 
 impl From<&inner::TrafficStatus> for TrafficStatus {
     fn from(status: &inner::TrafficStatus) -> Self {
-        let inner::TrafficStatus { targets, routing, applied, unconfirmed_since, route_generation } =
-            status;
+        let inner::TrafficStatus {
+            entries,
+            routing,
+            applied,
+            unconfirmed_since,
+            route_generations,
+        } = status;
+        let mut entries = entries.iter().map(|it| TrafficEntry::of(it, route_generations));
         Self {
-            service: targets.service.clone(),
-            ingress: targets.ingress.as_ref().map(|it| it.name.clone()),
-            ingress_class: targets.ingress.as_ref().map(|it| it.class.name().to_owned()),
-            http_route: targets.http_route.clone(),
-            references: Vec::from_iter(targets.references.iter().cloned().map(|it| NetworkRef {
-                api_version: it.api_version,
-                kind: it.kind,
-                name: it.name,
-            })),
+            first: entries.next().unwrap_or_default(),
+            more_entries: entries.collect(),
             pinned_revision: routing.pin.clone(),
             canary_revision: match &routing.canary {
                 Some(CanaryPods::Revision(revision)) => Some(revision.clone()),
@@ -167,7 +149,6 @@ impl From<&inner::TrafficStatus> for TrafficStatus {
             rules_of_step: routing.split.and_then(|split| split.rules_of).map(i64::from),
             applied_time: *applied,
             unconfirmed_time: *unconfirmed_since,
-            route_generation: *route_generation,
         }
     }
 }

@@ -77,8 +77,8 @@ fn routing(view: &View<'_>, out: &mut Vec<Finding>) {
     let Some(Ok(settings)) = view.at(path).map(CanaryStrategy::deserialize) else { return };
     let mut found = Vec::new();
     let spec = traffic::check(&settings, path, view.annotation(TRAFFIC_ROUTING), &mut found);
-    if let Some(ingress) = spec.and_then(|it| it.targets.ingress) {
-        found.extend(traffic::dropped(&settings, path, ingress.class, 1));
+    for class in spec.iter().flat_map(|it| traffic::classes(&it.entries)) {
+        found.extend(traffic::dropped(&settings, path, class, 1));
     }
     // The checks of the schema and the steps have the original's words for some of these.
     found.retain(|new| !out.iter().any(|it| it.severity == Severity::Error && it.path == new.path));

@@ -3,7 +3,8 @@
 use engine::front::Style;
 use engine::front::rollout::{RolloutInput, Status};
 use engine::traffic::{
-    CanaryPods, CanaryService, GatewayRoute, IngressClass, IngressTarget, Routing, Split, Targets, TrafficStatus,
+    CanaryPods, CanaryService, GatewayRoute, IngressClass, IngressTarget, Routing, Split, Targets,
+    TrafficStatus,
 };
 use resources::rollout::engine::rollout::{engine_rollout, engine_rollout_status, rollout_status};
 use resources::rollout::{
@@ -141,8 +142,10 @@ fn a_wrong_entry_is_refused() {
 #[test]
 fn a_traffic_routing_is_named_in_the_rollouts_own_namespace() {
     let named = |field: &str, annotation: &str| {
-        let mut object = rollout(&json!({"canary": {"steps": [{"replicas": 1}], "trafficRoutingRef": field}}));
-        object["metadata"]["annotations"] = json!({"rollouts.kruise.io/trafficrouting": annotation});
+        let mut object =
+            rollout(&json!({"canary": {"steps": [{"replicas": 1}], "trafficRoutingRef": field}}));
+        object["metadata"]["annotations"] =
+            json!({"rollouts.kruise.io/trafficrouting": annotation});
         object
     };
     accept(&named("lane", ""));
@@ -306,7 +309,8 @@ fn every_routing_comes_back_from_the_status() {
         grpc_route: Some("route".into()),
         ..Targets::default()
     };
-    let generations = [(GatewayRoute::Http("route".into()), 7), (GatewayRoute::Grpc("route".into()), 2)];
+    let generations =
+        [(GatewayRoute::Http("route".into()), 7), (GatewayRoute::Grpc("route".into()), 2)];
     let entries = vec![Targets { canary: CanaryService::Disabled, ..Targets::default() }];
     let mut all = vec![TrafficStatus { entries, ..TrafficStatus::default() }];
     let splits = [(None, None), (Some(0), None), (None, Some(2)), (Some(100), Some(1))];
@@ -372,7 +376,11 @@ fn a_grpc_route_takes_only_paths_that_name_a_service_or_a_method() {
     for (kind, value) in prefixes.into_iter().chain(others) {
         refuse(&path(kind, value), "matches[0].path", "matches a service or a method");
     }
-    refuse(&with(json!({"queryParams": [{"name": "a", "value": "b"}]})), "queryParams", "GRPCRoute");
+    refuse(
+        &with(json!({"queryParams": [{"name": "a", "value": "b"}]})),
+        "queryParams",
+        "GRPCRoute",
+    );
 }
 
 fn refuses_update(before: &Value, after: &Value) -> bool {

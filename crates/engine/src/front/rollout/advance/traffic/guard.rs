@@ -3,7 +3,9 @@
 
 use super::{ending, plan, share, step};
 use crate::front::rollout::advance::withheld;
-use crate::front::rollout::{Action, ConditionKind, Phase, Priority, Reconcile, Stage};
+use crate::front::rollout::{
+    Action, ConditionKind, Phase, Priority, Reconcile, SharedState, Stage,
+};
 use crate::reason::Reason;
 
 /// Takes requests off a side that has no ready Pod, or is going to have none.
@@ -43,7 +45,7 @@ pub(crate) fn propose(cx: &mut Reconcile<'_>) {
     let is_new = cx.world.status.traffic.as_ref().is_none_or(|it| it.routing != traffic.routing);
     if is_new || cx.routes.has_drifted() {
         let priority = if is_new { Priority::NewRouting } else { Priority::RoutingRepair };
-        cx.propose(priority, Action::Route(traffic.targets, traffic.routing));
+        cx.propose(priority, Action::Route(traffic.entries, traffic.routing));
     }
 }
 
@@ -78,10 +80,14 @@ pub(super) fn is_rolled_back(cx: &Reconcile<'_>) -> bool {
 }
 
 /// After a restart, the last block stands until the objects are read.
-fn last_problem(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
+pub(super) fn last_problem(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
     use Reason::{CannotRoute, TrafficForbidden, TrafficTargetNotFound};
-    let block =
-        cx.world.status.condition(ConditionKind::Blocked).filter(|_| cx.routes.is_used())?;
+    let is_loading = cx.world.shared.as_ref().is_some_and(|it| it.state == SharedState::Loading);
+    let block = cx
+        .world
+        .status
+        .condition(ConditionKind::Blocked)
+        .filter(|_| cx.routes.is_used() || is_loading)?;
     matches!(block.reason, CannotRoute | TrafficForbidden | TrafficTargetNotFound)
         .then(|| (block.reason, block.message.clone()))
 }
@@ -89,6 +95,9 @@ fn last_problem(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
 /// Whether marks on the objects are this Rollout's to follow up.
 pub(crate) fn is_ours(cx: &Reconcile<'_>) -> bool {
     let rollout = &cx.world.rollout;
-    let serves = rollout.not_served.is_none() && rollout.rival.is_none() && !withheld::applies(cx);
+    let serves = rollout.not_served.is_none()
+        && rollout.steps.is_ok()
+        && rollout.rival.is_none()
+        && !withheld::applies(cx);
     cx.routes.record().is_some() || serves
 }

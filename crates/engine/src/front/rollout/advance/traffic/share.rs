@@ -21,7 +21,7 @@ pub(super) fn effective(cx: &Reconcile<'_>) -> Option<EffectiveShare> {
         takes_over && older.all(|pod| pod.revision != label)
     };
     let rolls_back = cx.stage() == Stage::Cancelling;
-    Some(EffectiveShare::of(network, |pods| {
+    Some(EffectiveShare::worst(network, cx.routes.routing().split, |pods| {
         if label::is_of_revision(pods, stable) {
             Side::Stable
         } else if !rolls_back && (pods == updated || Some(pods) == own || is_of_canary(pods)) {

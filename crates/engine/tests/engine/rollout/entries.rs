@@ -1,0 +1,72 @@
+//! Several entries of `trafficRoutings`: the worst one counts.
+
+use engine::front::rollout::ConditionKind::TrafficDiverged;
+use engine::front::rollout::{Action, Reason, World, decide};
+use engine::traffic::{Network, Routing, Split, Targets, TrafficProblem};
+
+use super::fixture::*;
+use super::traffic::{message, network, roll_back, shared};
+
+/// At 5%, with a second Service that is like the first but for `change`.
+fn with_second(change: impl FnOnce(&mut Network)) -> World {
+    let mut world = shared(1, 5);
+    let (first, mut second) = (network(&mut world).clone(), network(&mut world).clone());
+    change(&mut second);
+    world.network = Some(Network::of_entries(vec![first, second]));
+    let entries = &mut world.rollout.traffic.as_mut().unwrap().entries;
+    entries.push(Targets { service: "admin".to_owned(), ..entries[0].clone() });
+    world.status.traffic.as_mut().unwrap().entries.clone_from(entries);
+    world
+}
+
+fn next_routing(world: &World) -> Routing {
+    decide(world, now()).status.traffic.unwrap().routing
+}
+
+#[test]
+fn the_entry_that_is_off_makes_the_share_and_is_named() {
+    for (split, updated) in [(None, 0), (Some(Split::share(40)), 40)] {
+        let world = with_second(|it| (it.found.split, it.in_sync) = (split, false));
+        let decision = decide(&world, now());
+        assert_eq!(decision.status.share.unwrap().updated, updated);
+        assert!(message(&decision.status, TrafficDiverged).contains("admin"));
+        assert!(matches!(decision.action, Some(Action::Route(entries, _)) if entries.len() == 2));
+    }
+}
+
+#[test]
+fn no_service_is_left_without_pods() {
+    assert_eq!(next_routing(&with_second(|it| it.canary_pods.clear())).split, Some(Split::CLOSED));
+    let only_new_pods = with_second(|it| it.stable_pods.retain(|label, _| label != "v1"));
+    assert_eq!(next_routing(&only_new_pods).pin, None);
+}
+
+#[test]
+fn a_deleted_service_does_not_unpin_the_others() {
+    let world = with_second(|it| (it.stable_pods, it.found.pin) = Default::default());
+    assert_eq!(next_routing(&world).pin.as_deref(), Some("v1"));
+}
+
+#[test]
+fn without_a_status_the_routing_is_found_in_any_entry() {
+    let mut world = with_second(|_| {});
+    let recorded = world.status.traffic.take().unwrap().routing;
+    let mut entries = network(&mut world).entries.clone();
+    entries[0].found = Routing::default();
+    world.network = Some(Network::of_entries(entries));
+    assert_eq!(next_routing(&world), recorded);
+}
+
+#[test]
+fn a_refused_canary_service_does_not_remove_one_that_gets_requests() {
+    let mut world = with_second(|it| {
+        (it.found.canary, it.in_sync) = (None, false);
+        it.problem = Some(TrafficProblem { reason: Reason::CannotRoute, message: "quota".into() });
+    });
+    roll_back(&mut world);
+    world.status = decide(&world, now()).status;
+    let routing = next_routing(&world);
+    assert!(routing.split.is_none() && routing.canary.is_some(), "{routing:?}");
+    network(&mut world).entries[0].found.split = None;
+    assert_eq!(next_routing(&world).canary, None);
+}
