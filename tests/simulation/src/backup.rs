@@ -24,8 +24,11 @@ impl Testbed {
 
         self.recorder.note_disruption();
         self.kill_operators().await;
-        for (path, _) in backup.iter().rev().filter(|(_, it)| it["metadata"]["name"] == NAME) {
-            let path = format!("{path}/{NAME}");
+        // A canary Deployment has a finalizer too.
+        let is_owner = |it: &Value| it["metadata"]["name"] == NAME || it["kind"] == "Deployment";
+        for (path, object) in backup.iter().rev().filter(|(_, it)| is_owner(it)) {
+            let name = object["metadata"]["name"].as_str().unwrap_or_default();
+            let path = format!("{path}/{name}");
             self.send_as_user("DELETE", &path, json!({})).await;
             self.send_as_user("PATCH", &path, json!({"metadata": {"finalizers": null}})).await;
         }
@@ -43,14 +46,16 @@ impl Testbed {
             let metadata = object["metadata"].clone();
             self.send_as_user("POST", &path, object).await;
             // The creator owns every field until Velero puts the old owners back.
-            if metadata["name"] == NAME {
+            if metadata["name"] == NAME || path.ends_with("/services") {
+                let name = metadata["name"].as_str().unwrap_or_default();
                 let owners = json!({"metadata": {"managedFields": metadata["managedFields"]}});
-                self.send_as_user("PATCH", &format!("{path}/{NAME}"), owners).await;
+                self.send_as_user("PATCH", &format!("{path}/{name}"), owners).await;
             }
         }
     }
 
-    fn saved(&self, collection: &Collection) -> Vec<(String, Value)> {
+    /// The objects as a backup has them, each with its collection's path.
+    pub(crate) fn saved(&self, collection: &Collection) -> Vec<(String, Value)> {
         let view = self.harness.cluster.server().view();
         let live = view.list(collection, Some(NAMESPACE)).filter(|it| is_live(it));
         let save = |object: &Value| {

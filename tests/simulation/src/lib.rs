@@ -23,6 +23,7 @@ pub mod checks;
 pub mod traffic;
 
 pub use harness::{Harness, Operator};
+pub use rehearsal::definition;
 pub use rehearsal::harness::{in_virtual_time, send, wait_for};
 pub use seeds::seeds;
 pub use testbed::{FaultMode, Report};

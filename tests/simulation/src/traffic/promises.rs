@@ -53,7 +53,7 @@ impl Promises {
     }
 
     pub(super) fn note(&mut self, mishap: Mishap) {
-        if mishap == Mishap::Apply || mishap.moves_pods_or_steps() {
+        if matches!(mishap, Mishap::Apply | Mishap::Edit) || mishap.moves_pods_or_steps() {
             self.last_mishap = self.now;
         }
         if mishap.moves_pods_or_steps() {
@@ -79,6 +79,7 @@ impl Promises {
             ("report", wrong_report(scene)),
             ("condition", wrong_condition(scene)),
             ("failing", needless_failure(scene)),
+            ("preview", wrong_preview(scene)),
             ("return", self.return_to_old(scene)),
         ] {
             let held = self.held.entry(name).or_insert(now);
@@ -209,6 +210,9 @@ fn wrong_report(scene: &Scene<'_>) -> Option<String> {
         let is_due = (is_mixed || scene.status()["phase"] == "Progressing") && !scene.is_disabled();
         return is_due.then(|| format!("none, while {stable}% are stable"));
     }
+    if scene.script.provider.is_scripted() && scene.is_paused() && reported["unverified"] != true {
+        return Some(format!("{reported} passes for verified"));
+    }
     let real = [
         ("updated", scene.updated()),
         ("stable", stable),
@@ -247,6 +251,14 @@ fn wrong_condition(scene: &Scene<'_>) -> Option<String> {
         _ => false,
     };
     (!is_right).then(|| format!("{reason:?} at {}% in step {}", scene.updated(), scene.index))
+}
+
+/// While a step waits, testers reach the new Pods and no others.
+fn wrong_preview(scene: &Scene<'_>) -> Option<String> {
+    let new = scene.preview.as_ref()?.to(|it| it == scene.released);
+    let waits = scene.step().is_some() && scene.is_paused();
+    (waits && new < 100.0 && scene.ready(|it| it == scene.released) > 0)
+        .then(|| format!("{new}% reach the new Pods"))
 }
 
 /// No request fails while any Pod is ready.

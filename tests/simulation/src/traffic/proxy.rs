@@ -4,8 +4,10 @@ use simcluster::behaviour::View;
 use simcluster::json::{Value, json};
 use simcluster::object::{Object, PODS};
 
-use super::network::{MARKED, ORDINARY, ROUTES, SERVICES, backends, get, items, selects, text};
-use super::script::{GATE, ROUTE};
+use super::network::named_backends;
+use super::provider::path;
+use super::script::GATE;
+use super::store::{GRPC_ROUTES, HTTP_ROUTES, SERVICES, get, items, selects, text};
 use crate::pods::{NAME, NAMESPACE, image, is_live};
 
 #[derive(Default)]
@@ -16,6 +18,10 @@ pub(super) struct Proxy {
     pub(super) has_stale_entry: bool,
 }
 
+fn route(view: &impl View) -> Option<&Object> {
+    get(view, HTTP_ROUTES, NAME).or_else(|| get(view, GRPC_ROUTES, NAME))
+}
+
 impl Proxy {
     /// The patches that are due, each with its path.
     pub(super) fn writes(&self, view: &impl View) -> Vec<(String, Value)> {
@@ -23,7 +29,7 @@ impl Proxy {
     }
 
     fn confirm_route(&self, view: &impl View) -> Option<(String, Value)> {
-        let route = get(view, ROUTES, NAME)?;
+        let route = route(view)?;
         let entry = |controller: &str, generation: &Value| {
             let accepted =
                 json!({"type": "Accepted", "status": "True", "observedGeneration": generation});
@@ -33,23 +39,23 @@ impl Proxy {
         let own = entry("example.com/edge", &route["metadata"]["generation"]);
         let parents = Vec::from_iter(stale.into_iter().chain([own]));
         let status = json!({"parents": parents});
-        (route["status"] != status).then(|| (format!("{ROUTE}/status"), json!({"status": status})))
+        (route["status"] != status)
+            .then(|| (format!("{}/status", path(route)), json!({"status": status})))
     }
 
-    /// As a load balancer does: only for a Pod behind a Service that the HTTPRoute names, at any weight. Behind
-    /// an Ingress any Service will do, because ingress-nginx itself has no gates.
+    /// As a load balancer does: only for a Pod behind a Service that the Gateway's route names, at any weight.
+    /// Elsewhere any Service will do, because those proxies have no gates of their own.
     fn open_gate(&self, view: &impl View) -> Option<(String, Value)> {
         let pods = || view.list(&PODS, Some(NAMESPACE)).filter(|pod| is_live(pod));
         let is_open =
             |pod: &Object| items(&pod["status"]["conditions"]).any(|it| it["type"] == GATE);
         let is_sick = |pod: &Object| self.sick.as_deref() == Some(image(&pod["spec"]));
-        let is_named = |service: &str| {
-            let mut named = [ORDINARY, MARKED].into_iter().flat_map(|it| backends(view, it));
-            get(view, ROUTES, NAME).is_none() || named.any(|(name, _)| name == service)
-        };
+        let is_named = |service: &str| named_backends(view).any(|(it, _)| it.service == service);
         let is_target = |pod: &Object| {
             let mut services = view.list(&SERVICES, Some(NAMESPACE));
-            services.any(|it| selects(it, pod) && is_named(text(&it["metadata"]["name"])))
+            let is_routed =
+                |it: &Object| route(view).is_none() || is_named(text(&it["metadata"]["name"]));
+            services.any(|it| selects(it, pod) && is_routed(it))
         };
         let pod = pods().find(|pod| {
             items(&pod["spec"]["readinessGates"]).any(|it| it["conditionType"] == GATE)

@@ -5,18 +5,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use simcluster::behaviour::View;
-use simcluster::gateway::http_route_definition;
 use simcluster::json::{Value, json};
 use simcluster::object::DEPLOYMENTS;
 use simcluster::server::Server;
 use tokio::time::Instant;
 
-use super::network::{self, INGRESSES, ROUTES, SERVICES, endpoints, used_services};
+use super::entrance::Entrance;
+use super::network::{self, used_backends};
 use super::promises::Promises;
+use super::provider::edited;
 use super::proxy::Proxy;
 use super::reaction::ReactionClock;
 use super::scene::{Revisions, Scene};
 use super::script::{FIRST_IMAGE, Script, Style};
+use super::store::{self, Backend, NETWORK};
 use crate::pods::{NAME, NAMESPACE, count, image, is_ready};
 use crate::runner::Runner;
 use crate::testbed::{FaultMode, Report, Testbed};
@@ -31,7 +33,11 @@ pub(super) struct Run {
     pub(super) script: Script,
     pub(super) testbed: Testbed,
     pub(super) proxy: Proxy,
-    pub(super) promises: Promises,
+    pub(super) promises: Vec<(Entrance, Promises)>,
+    /// While the objects are away, or the operator has to leave them alone.
+    pub(super) is_suspended: bool,
+    /// How often the user has edited the Services and routes.
+    pub(super) edits: u32,
     pub(super) clock: ReactionClock,
     pub(super) has_faults: bool,
     /// The image of the template, and the one to roll back to.
@@ -40,11 +46,11 @@ pub(super) struct Run {
     pub(super) versions: u32,
     /// Since when the Rollout has waited for the user.
     pub(super) waits_since: Option<Instant>,
-    server: Arc<Server>,
+    pub(super) server: Arc<Server>,
     revisions: Revisions,
     last_scene: String,
-    /// The Services that got requests at the last ticks; empty until the first Pods are up.
-    recent: VecDeque<Vec<String>>,
+    /// What got requests at the last ticks; empty until the first Pods are up.
+    recent: VecDeque<Vec<Backend>>,
 }
 
 /// Runs a script, with these faults in the requests to the cluster.
@@ -63,12 +69,15 @@ pub async fn run_script(seed: u64, script: &Script, faults: &FaultMode) -> Repor
         recent: VecDeque::new(),
         waits_since: None,
         proxy: Proxy::default(),
-        promises: Promises::default(),
+        promises: Vec::new(),
+        is_suspended: false,
+        edits: 0,
         clock: ReactionClock::default(),
         revisions: Revisions::default(),
     };
-    let definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
-    run.testbed.send_as_user("POST", definitions, http_route_definition()).await;
+    for (collection, object) in script.provider.setup() {
+        run.testbed.send_as_user("POST", collection, object).await;
+    }
     run.testbed.start_operator();
     for (collection, object) in script.objects() {
         run.testbed.send_as_user("POST", &collection, object).await;
@@ -76,14 +85,19 @@ pub async fn run_script(seed: u64, script: &Script, faults: &FaultMode) -> Repor
     run.testbed.register_webhooks().await;
     run.pass(Duration::from_secs(2)).await;
     run.apply().await;
-    let users = run.user_objects();
+    let (users, deployments) = (run.network(), run.deployments());
+    let entrances = Entrance::all(&*run.server.view());
+    run.promises = entrances.into_iter().map(|it| (it, Promises::default())).collect();
     run.until("the first version comes up", Run::is_at_rest).await;
     run.recent.push_back(Vec::new());
     run.judge();
     for release in &script.releases {
         run.release(release).await;
-        if run.testbed.broken.is_empty() && run.user_objects() != users {
-            run.testbed.fail(&format!("restore: {:?} is left of {users:?}", run.user_objects()));
+        let wanted =
+            (Vec::from_iter(users.iter().map(|it| edited(it, run.edits))), deployments.clone());
+        let left = (run.network(), run.deployments());
+        if run.testbed.broken.is_empty() && left != wanted {
+            run.testbed.fail(&format!("restore: {left:?} is left of {wanted:?}"));
         }
     }
     let (free, all) = (run.clock.now.as_secs(), began.elapsed().as_secs());
@@ -115,7 +129,7 @@ impl Runner for Run {
         self.testbed.advance(span).await;
         self.clock.advance(&self.testbed, span);
         if !self.recent.is_empty() {
-            self.recent.push_front(used_services(&*self.server.view()));
+            self.recent.push_front(used_backends(&*self.server.view()));
             self.recent.truncate(PROXY_LAG);
         }
         self.judge();
@@ -135,13 +149,23 @@ impl Run {
         if self.recent.is_empty() || !self.testbed.broken.is_empty() {
             return;
         }
-        let scene =
-            Scene::read(&*self.server.view(), &self.script, &self.image, &mut self.revisions);
-        let broken = self.promises.check(&scene, self.clock.now);
-        let line = scene.to_string();
-        if scene.step().is_some() {
-            self.stable = scene.stable;
+        let (mut broken, mut lines) = (Vec::new(), Vec::new());
+        for (entrance, promises) in &mut self.promises {
+            let view = self.server.view();
+            let scene =
+                Scene::read(&*view, *entrance, &self.script, &self.image, &mut self.revisions);
+            let found = promises.check(&scene, self.clock.now);
+            broken.extend(found.into_iter().map(|it| format!("{it}, through {entrance:?}")));
+            lines.push(scene.to_string());
+            if scene.step().is_some() {
+                self.stable = scene.stable;
+            }
         }
+        if self.is_suspended {
+            broken.clear();
+        }
+        lines.dedup();
+        let line = lines.join(" | ");
         if line != self.last_scene {
             self.log(&line);
             self.last_scene = line;
@@ -149,6 +173,10 @@ impl Run {
         for broken in broken.into_iter().chain(self.check_requests()) {
             self.testbed.fail(&broken);
         }
+    }
+
+    pub(super) fn tell_promises(&mut self, tell: impl Fn(&mut Promises)) {
+        self.promises.iter_mut().for_each(|(_, promises)| tell(promises));
     }
 
     /// Adds a line between the operator's requests.
@@ -162,8 +190,8 @@ impl Run {
         // Replacing a lone Pod that has an ordinal takes it down first.
         let lone = self.script.replicas == 1 && self.script.kind.ordinals;
         let view = self.server.view();
-        let empty = self.recent.iter().flatten().find(|name| endpoints(&*view, name).is_empty())?;
-        (self.testbed.recorder.is_undisturbed() && !lone).then(|| format!("empty: {empty}"))
+        let empty = self.recent.iter().flatten().find(|it| it.endpoints(&*view).is_empty())?;
+        (self.testbed.recorder.is_undisturbed() && !lone).then(|| format!("empty: {empty:?}"))
     }
 
     pub(super) fn is_updated(&self) -> bool {
@@ -175,20 +203,27 @@ impl Run {
     pub(super) fn is_at_rest(&self) -> bool {
         let rollout = self.testbed.rollout();
         let status = &rollout["status"];
-        let held = network::get(&*self.server.view(), self.script.kind.collection.clone(), NAME)
+        let held = store::get(&*self.server.view(), self.script.kind.collection.clone(), NAME)
             .is_some_and(|it| {
                 !it["metadata"]["annotations"]["rollouts.kruise.io/in-progressing"].is_null()
             });
         self.is_updated() && !held && status["phase"] == "Healthy" && status["traffic"].is_null()
     }
 
-    /// What must be as before after a release: the Services and routes, and which Deployments there are.
-    fn user_objects(&self) -> Vec<Value> {
+    /// The Services and routes, as far as users write them.
+    pub(super) fn network(&self) -> Vec<Value> {
         let view = self.server.view();
-        let network = [SERVICES, INGRESSES, ROUTES];
-        let network = network.iter().flat_map(|kind| view.list(kind, Some(NAMESPACE)));
-        let network = network.map(|it| json!([it["metadata"]["annotations"], it["spec"]]));
-        let deployments = view.list(&DEPLOYMENTS, Some(NAMESPACE));
-        network.chain(deployments.map(|it| it["metadata"]["name"].clone())).collect()
+        let all = NETWORK.into_iter().flat_map(|kind| view.list(&kind, Some(NAMESPACE)));
+        all.map(|it| {
+            let fields = ["name", "labels", "annotations", "finalizers", "ownerReferences"];
+            let metadata = Value::from_iter(fields.map(|key| (key, it["metadata"][key].clone())));
+            json!({"kind": it["kind"], "metadata": metadata, "spec": it["spec"]})
+        })
+        .collect()
+    }
+
+    fn deployments(&self) -> Vec<Value> {
+        let view = self.server.view();
+        view.list(&DEPLOYMENTS, Some(NAMESPACE)).map(|it| it["metadata"]["name"].clone()).collect()
     }
 }

@@ -7,8 +7,10 @@ use simcluster::behaviour::View;
 use simcluster::json::Value;
 use simcluster::object::{Object, PODS};
 
-use super::network::{Destinations, MARKED, ORDINARY, backends, exact, items, text};
+use super::entrance::{Entrance, MARKED, ORDINARY};
+use super::network::{Destinations, exact};
 use super::script::{Script, Step, Style, Traffic};
+use super::store::{Backend, items, text};
 use crate::pods::{self, NAMESPACE, count, image, is_ready, number};
 
 /// The image of each revision that the status has named.
@@ -39,6 +41,8 @@ pub(super) struct Scene<'a> {
     pub(super) stable: String,
     pub(super) ordinary: Destinations,
     pub(super) marked: Destinations,
+    /// Those of the preview Service, if there is no route.
+    pub(super) preview: Option<Destinations>,
     /// Whether the routes treat marked requests differently.
     pub(super) has_match: bool,
     /// The step, from 1. A jump back counts from when it is asked for.
@@ -50,6 +54,7 @@ pub(super) struct Scene<'a> {
 impl<'a> Scene<'a> {
     pub(super) fn read(
         view: &impl View,
+        entrance: Entrance,
         script: &'a Script,
         template: &'a str,
         revisions: &mut Revisions,
@@ -59,14 +64,17 @@ impl<'a> Scene<'a> {
         let release = &rollout["status"][script.status_field()];
         let released = release["canaryRevision"].as_str().or(release["updatedRevision"].as_str());
         let steps = ["currentStepIndex", "nextStepIndex"].map(|it| number(&release[it]) as usize);
+        let [ordinary, marked] = [ORDINARY, MARKED].map(|it| entrance.backends(view, it));
+        let preview = script.provider.preview().map(Backend::service);
         Self {
             script,
             template,
             released: revisions.image(released.unwrap_or_default(), &pods, template),
             stable: revisions.image(text(&release["stableRevision"]), &pods, template),
-            ordinary: Destinations::of(view, ORDINARY),
-            marked: Destinations::of(view, MARKED),
-            has_match: backends(view, ORDINARY) != backends(view, MARKED),
+            ordinary: Destinations::of(view, &ordinary),
+            marked: Destinations::of(view, &marked),
+            preview: preview.map(|it| Destinations::of(view, &[(it, 1.0)])),
+            has_match: ordinary != marked,
             index: steps.into_iter().filter(|it| *it > 0).min().unwrap_or(1),
             rollout,
             pods,

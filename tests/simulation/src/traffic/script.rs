@@ -2,12 +2,11 @@
 
 use simcluster::json::{Value, json};
 
+use super::provider::Provider;
 use crate::order::ROLLOUTS;
 use crate::rollout;
 use crate::rollout::kind::Kind;
 
-pub(super) const ROUTE: &str =
-    "/apis/gateway.networking.k8s.io/v1/namespaces/default/httproutes/web";
 pub(super) const FIRST_IMAGE: &str = "app:v1";
 /// The readiness gate of a load balancer.
 pub(super) const GATE: &str = "example.com/registered";
@@ -42,15 +41,6 @@ pub enum Style {
     Canary,
     /// Surge Pods.
     BlueGreen,
-}
-
-/// A provider of routes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Provider {
-    /// An HTTPRoute.
-    Gateway,
-    /// An Ingress of the class `nginx`.
-    Ingress,
 }
 
 /// A step.
@@ -91,8 +81,14 @@ pub enum Cue {
 pub enum Mishap {
     /// Another one starts, and waits for the Lease.
     KillOperator,
-    /// The user applies the Service and the route again.
+    /// The user applies the Services and routes again.
     Apply,
+    /// The user edits them in the cluster.
+    Edit,
+    /// Everything is lost, and comes back from a backup.
+    Restore,
+    /// The operator takes over from a version that has refused the Rollout with this reason and message.
+    Upgrade(&'static str, &'static str),
     /// All Pods but the stable ones are deleted.
     LoseNewPods,
     /// All stable Pods are deleted.
@@ -115,6 +111,8 @@ pub enum Mishap {
     Disable,
     /// To test the promises: the operator writes nothing more, and gets no allowance for that.
     MuteOperator,
+    /// To test the promises: the generated Service is deleted.
+    LosePreview,
     /// To test the promises: this JSON is merged into the Rollout's status.
     Forge(&'static str),
 }
@@ -141,13 +139,13 @@ impl Script {
             applier: false,
             rolls_back: false,
         };
-        let mut routing = json!({"service": "web", "gracePeriodSeconds": self.grace});
-        match self.provider {
-            Provider::Gateway => routing["gateway"] = json!({"httpRouteName": "web"}),
-            Provider::Ingress => routing["ingress"] = json!({"name": "web"}),
-        }
+        let mut entries = self.provider.entries();
+        entries.iter_mut().for_each(|it| it["gracePeriodSeconds"] = json!(self.grace));
         let steps = Vec::from_iter(self.steps.iter().map(|step| step.manifest()));
-        let mut strategy = json!({"steps": steps, "trafficRoutings": [routing]});
+        let mut strategy = json!({"steps": steps, "trafficRoutings": entries});
+        if self.provider == Provider::IstioSubsets {
+            strategy["disableGenerateCanaryService"] = json!(true);
+        }
         if self.style == Style::Canary {
             strategy["enableExtraWorkloadForCanary"] = json!(true);
         }
@@ -165,38 +163,6 @@ impl Script {
             spec["readinessGates"] = json!([{"conditionType": GATE}]);
         }
         spec
-    }
-
-    /// The user's Service and route, each with its path.
-    pub(super) fn network(&self) -> [(&'static str, Value); 2] {
-        let metadata = json!({"name": "web", "namespace": "default"});
-        let service = json!({
-            "apiVersion": "v1", "kind": "Service", "metadata": metadata,
-            "spec": {"selector": {"app": "web"}, "ports": [{"port": 80, "protocol": "TCP"}]},
-        });
-        let route = match self.provider {
-            Provider::Gateway => (
-                ROUTE,
-                json!({
-                    "apiVersion": "gateway.networking.k8s.io/v1", "kind": "HTTPRoute", "metadata": metadata,
-                    "spec": {
-                        "parentRefs": [{"name": "edge"}],
-                        "rules": [{"backendRefs": [{"name": "web", "port": 80, "weight": 7}]}],
-                    },
-                }),
-            ),
-            Provider::Ingress => (
-                "/apis/networking.k8s.io/v1/namespaces/default/ingresses/web",
-                json!({
-                    "apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": metadata,
-                    "spec": {"rules": [{"http": {"paths": [{
-                        "path": "/", "pathType": "Prefix",
-                        "backend": {"service": {"name": "web", "port": {"number": 80}}},
-                    }]}}]},
-                }),
-            ),
-        };
-        [("/api/v1/namespaces/default/services/web", service), route]
     }
 
     /// The field of the status that has the step.
@@ -244,6 +210,8 @@ impl Mishap {
             self,
             Self::KillOperator
                 | Self::Apply
+                | Self::Edit
+                | Self::Upgrade(..)
                 | Self::StaleStatus
                 | Self::MuteOperator
                 | Self::Forge(_)

@@ -2,29 +2,54 @@
 
 use fastrand::Rng;
 
-use super::script::{Cue, Mishap, Provider, Script, Step, Style, Traffic};
+use super::provider::Provider;
+use super::script::{Cue, Mishap, Script, Step, Style, Traffic};
 use crate::rollout::kind::{KRUISE, Kind, NATIVE};
 
 impl Script {
-    /// The script of `seed`. Any six seeds in a row have each style with each provider.
+    /// The script of `seed`. Any ten seeds in a row have each provider, and any thirty have it in each style.
     pub fn of(seed: u64) -> Self {
+        let mut script = Self::through(Provider::ALL[seed as usize % Provider::ALL.len()], seed);
+        let mut rng = Rng::with_seed(!seed);
+        for release in &mut script.releases {
+            let mishap =
+                pick(&mut rng, &[Mishap::Edit, Mishap::Edit, Mishap::Apply, Mishap::Restore]);
+            release.insert(rng.usize(..=release.len()), (cue(&mut rng), mishap));
+        }
+        script
+    }
+
+    /// The same for any provider, without the further edit, apply or restore in each release.
+    pub fn through(provider: Provider, seed: u64) -> Self {
         let mut rng = Rng::with_seed(seed);
-        let style = [Style::Partition, Style::Canary, Style::BlueGreen][(seed % 3) as usize];
+        let has_route = provider.preview().is_none();
+        // The partition style has no step of 0 %.
+        let first = if has_route { Style::Partition } else { Style::BlueGreen };
+        let style = [first, Style::Canary, Style::BlueGreen][(seed % 3) as usize];
         let kinds: &[&Kind] = match style {
             Style::Partition => &[&NATIVE[0], &NATIVE[1], &KRUISE[0], &KRUISE[1]],
             Style::Canary => &[&NATIVE[0]],
             Style::BlueGreen => &[&NATIVE[0], &KRUISE[0]],
         };
         let kind = kinds[(seed / 6) as usize % kinds.len()];
+        let mut steps = steps(&mut rng, style, kind);
+        if !has_route {
+            let last = if style == Style::Canary { steps[2].traffic } else { Traffic::Share(100) };
+            let second = pick(&mut rng, &[Traffic::Share(0), last]);
+            for (step, traffic) in steps.iter_mut().zip([Traffic::Share(0), second, last]) {
+                step.traffic = traffic;
+            }
+        }
+        let share = if has_route { 10 } else { 0 };
         Self {
             style,
-            provider: [Provider::Gateway, Provider::Ingress][(seed % 2) as usize],
+            provider,
             grace: 3,
             kind,
-            steps: steps(&mut rng, style, kind),
+            steps,
             replicas: pick(&mut rng, &[1, 2, 4, 5, 6, 10]),
             has_gates: rng.u32(..6) == 0,
-            releases: (0..2).map(|_| mishaps(&mut rng)).collect(),
+            releases: (0..2).map(|_| mishaps(&mut rng, share)).collect(),
         }
     }
 }
@@ -47,13 +72,16 @@ fn steps(rng: &mut Rng, style: Style, kind: &Kind) -> Vec<Step> {
     [(20, first), (size, second), (100, last)].map(step).into()
 }
 
-fn mishaps(rng: &mut Rng) -> Vec<(Cue, Mishap)> {
-    let cue = |rng: &mut Rng| match rng.u32(..8) {
+fn cue(rng: &mut Rng) -> Cue {
+    match rng.u32(..8) {
         0..2 => Cue::Pause(rng.u32(1..3)),
         2..4 => Cue::After(rng.u64(2..8)),
         4 => Cue::Ending(rng.u64(..12)),
         _ => Cue::After(rng.u64(2..45)),
-    };
+    }
+}
+
+fn mishaps(rng: &mut Rng, share: u32) -> Vec<(Cue, Mishap)> {
     let mishap = |rng: &mut Rng| match rng.u32(..22) {
         0..4 => Mishap::KillOperator,
         4..6 => Mishap::Apply,
@@ -61,7 +89,7 @@ fn mishaps(rng: &mut Rng) -> Vec<(Cue, Mishap)> {
         7..9 => Mishap::LoseOldPods,
         9 => Mishap::Scale(rng.u32(1..7)),
         10..12 => Mishap::JumpBack,
-        12 => Mishap::GiveShare(10),
+        12 => Mishap::GiveShare(share),
         13..16 => Mishap::RollBack,
         16..19 => Mishap::ThirdVersion,
         19 => Mishap::SickVersion,

@@ -2,13 +2,16 @@
 
 use std::time::Duration;
 
+use rehearsal::harness::APPLY;
 use simcluster::json::{Value, json};
 use tokio::time::Instant;
 
-use super::network::text;
+use super::promises::Promises;
+use super::provider::{Provider, collection, edited, path};
 use super::run::{REPAIR, Run};
 use super::scene::reason;
 use super::script::{Cue, Mishap, Style, Traffic};
+use super::store::{get, text};
 use crate::order::ROLLOUTS;
 use crate::pods::{NAME, NAMESPACE, count, image, number};
 use crate::runner::Runner;
@@ -18,7 +21,7 @@ const LOOK: Duration = Duration::from_secs(8);
 
 impl Run {
     pub(super) async fn release(&mut self, mishaps: &[(Cue, Mishap)]) {
-        self.promises.begin_release();
+        self.tell_promises(Promises::begin_release);
         self.roll_new("").await;
         for (cue, mishap) in mishaps {
             match *cue {
@@ -75,11 +78,14 @@ impl Run {
 
     async fn inject(&mut self, mishap: Mishap) {
         self.log(&format!("{mishap:?}"));
-        self.promises.note(mishap);
+        self.tell_promises(|it| it.note(mishap));
         let (rollout, workload) = (format!("{ROLLOUTS}/{NAME}"), self.workload_path());
         match mishap {
             Mishap::KillOperator => self.testbed.restart_operator().await,
             Mishap::Apply => self.apply().await,
+            Mishap::Edit => self.edit().await,
+            Mishap::Restore => self.restore().await,
+            Mishap::Upgrade(reason, message) => self.upgrade(reason, message).await,
             Mishap::LoseNewPods => self.lose_pods(false).await,
             Mishap::LoseOldPods => self.lose_pods(true).await,
             Mishap::Scale(replicas) => {
@@ -106,6 +112,10 @@ impl Run {
                 self.testbed
                     .faults
                     .refuse(|method, path| method != "GET" && !path.contains("/leases"));
+            }
+            Mishap::LosePreview => {
+                let path = format!("/api/v1/namespaces/{NAMESPACE}/services/{NAME}-canary");
+                self.testbed.send_as_user("DELETE", &path, json!({})).await;
             }
             Mishap::Forge(status) => {
                 let status: Value = serde_json::from_str(status).expect("a script has JSON");
@@ -164,9 +174,32 @@ impl Run {
         }
     }
 
-    /// Applies the user's Service and route without force.
+    /// As `kubectl edit` does, with the release's changes in the editor.
+    async fn edit(&mut self) {
+        self.edits += 1;
+        for manifest in self.script.provider.manifests() {
+            let name = text(&manifest["metadata"]["name"]);
+            loop {
+                let live = get(&*self.server.view(), collection(&manifest), name).cloned();
+                let live = live.expect("nobody deletes the user's objects");
+                let mut wanted = edited(&live, self.edits);
+                if wanted["metadata"] == live["metadata"] || !self.testbed.broken.is_empty() {
+                    break;
+                }
+                wanted["apiVersion"] = manifest["apiVersion"].clone();
+                self.testbed.send_as_user("PUT", &path(&manifest), wanted).await;
+            }
+        }
+    }
+
+    /// Applies the user's Services and routes. Only the fields of the user's own edits need force.
     pub(super) async fn apply(&mut self) {
-        for (path, object) in self.script.network() {
+        for manifest in self.script.provider.manifests() {
+            let (path, object) = (&path(&manifest), edited(&manifest, self.edits));
+            if self.edits > 0 {
+                let forced = format!("{path}?fieldManager=helm&force=true");
+                self.testbed.send_as_user(APPLY, &forced, object.clone()).await;
+            }
             // A fault between a write and the one that gives its field back leaves a conflict until the repair.
             let end = Instant::now() + if self.has_faults { REPAIR } else { Duration::ZERO };
             while let Some(refusal) = self.testbed.apply(path, &object).await {
@@ -175,9 +208,10 @@ impl Run {
                 }
                 self.tick(Self::TICK).await;
             }
-            // The webhook keeps the pin, so there is no reaction time unless its caches are behind.
-            if self.clock.is_hindered {
-                self.promises.provoke();
+            // The webhook keeps the pin, so there is no reaction time unless its caches are behind. By subsets,
+            // the pin is in the route.
+            if self.clock.is_hindered || self.script.provider == Provider::IstioSubsets {
+                self.tell_promises(Promises::provoke);
             }
             self.judge();
         }
@@ -198,9 +232,9 @@ impl Run {
     }
 
     /// Tries until a webhook answers.
-    async fn patch(&mut self, path: &str, patch: Value) {
+    pub(super) async fn patch(&mut self, path: &str, patch: Value) {
         self.send_patch(path, &patch).await;
-        self.promises.provoke();
+        self.tell_promises(Promises::provoke);
     }
 
     async fn patch_step(&mut self, fields: Value) {

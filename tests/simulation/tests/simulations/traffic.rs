@@ -4,14 +4,15 @@
 
 use std::ops::Range;
 
+use simcluster::fault::When;
 use simulation::traffic::Cue::{After, Ending, Pause};
 use simulation::traffic::Mishap::{
-    Apply, Forge, GiveShare, JumpBack, LoseNewPods, LoseOldPods, MuteOperator, RollBack,
-    SickVersion, StaleStatus, ThirdVersion,
+    Apply, Edit, Forge, GiveShare, JumpBack, KillOperator, LoseNewPods, LoseOldPods, MuteOperator,
+    Restore, RollBack, SickVersion, StaleStatus, ThirdVersion, Upgrade,
 };
 use simulation::traffic::Style::{BlueGreen, Canary, Partition};
 use simulation::traffic::Traffic::{Header, Share, Unrouted};
-use simulation::traffic::{Cue, Mishap, Script, Step, Style, Traffic, run_script};
+use simulation::traffic::{Cue, Mishap, Provider, Script, Step, Style, Traffic, run_script};
 use simulation::{FaultMode, in_virtual_time};
 
 /// Faults come at this rate of each kind.
@@ -44,6 +45,15 @@ fn script(style: Style, plan: Plan, mishaps: &[(Cue, Mishap)]) -> Script {
     Script { style, steps, releases, replicas: 10, has_gates: false, ..Script::of(0) }
 }
 
+/// The same with 4 Pods, and steps that the provider can express.
+fn through(provider: Provider, mishaps: &[(Cue, Mishap)]) -> Script {
+    let (style, plan) = match provider.preview() {
+        Some(_) => (BlueGreen, [(100, Share(0)), (100, Share(100)), (100, Share(100))]),
+        None => (Partition, ROUTED),
+    };
+    Script { provider, replicas: 4, ..script(style, plan, mishaps) }
+}
+
 fn timed(mut script: Script) -> Script {
     script.steps[0].seconds = Some(20);
     script
@@ -55,7 +65,12 @@ fn shows(script: &Script, scene: &str) {
     let mut report = in_virtual_time(run_script(0, script, &FaultMode::None));
     report.log.retain(|line| line.contains(" # "));
     let is_shown = report.log.iter().any(|line| line.contains(scene));
-    assert!(report.broken.is_empty() && is_shown, "{:#?}\n{:#?}", report.log, report.broken);
+    assert!(
+        report.broken.is_empty() && is_shown,
+        "{script:?}\n{:#?}\n{:#?}",
+        report.log,
+        report.broken
+    );
 }
 
 #[track_caller]
@@ -67,14 +82,14 @@ fn breaks(script: &Script, promises: &[&str]) {
 }
 
 #[test]
-fn seeds_0_to_5() {
-    check(0..6, RATE);
+fn seeds_0_to_9() {
+    check(0..10, RATE);
 }
 
 #[test]
 #[ignore = "slow"]
-fn seeds_6_to_29() {
-    check(6..30, RATE);
+fn seeds_10_to_29() {
+    check(10..30, RATE);
 }
 
 #[test]
@@ -87,8 +102,60 @@ fn seeds_30_to_41_without_faults() {
 #[test]
 #[ignore = "slow"]
 fn seeds_with_rare_races() {
-    for seed in [278, 283] {
-        check(seed..seed + 1, RATE);
+    for (provider, seed) in [(Provider::Gateway, 278), (Provider::Ingress, 283)] {
+        let (script, faults) = (Script::through(provider, seed), FaultMode::Rate(seed, RATE));
+        assert_eq!(in_virtual_time(run_script(seed, &script, &faults)).broken, [""; 0]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn every_provider_keeps_edits_through_a_crash_and_a_restore() {
+    let mishaps = [
+        (Pause(1), Apply),
+        (After(2), Edit),
+        (After(1), KillOperator),
+        (Pause(2), Restore),
+        (After(1), Edit),
+    ];
+    for provider in Provider::ALL {
+        shows(&through(provider, &mishaps), "Restore");
+    }
+}
+
+/// The refusals are those of 0.10.0. One meets a template that waits, the other a step whose time is up.
+#[test]
+#[ignore = "slow"]
+fn an_upgrade_moves_nothing_of_a_rollout_that_was_refused() {
+    let script = "has the script lua.traffic.routing.ingress.nginx, which Sluice does not run; remove that key";
+    for (provider, refusal) in [
+        (Provider::Services, Upgrade("InvalidPlan", "TrafficRoutings are not set")),
+        (Provider::Several, Upgrade("InvalidPlan", "only support single TrafficRouting.")),
+        (Provider::IstioHosts, Upgrade("NotServed", "VirtualService web is not supported")),
+        (Provider::ScriptedIngress, Upgrade("CannotRoute", script)),
+    ] {
+        let releases = vec![vec![(After(1), refusal)], vec![(Pause(1), refusal)]];
+        shows(&timed(Script { releases, ..through(provider, &[]) }), "Upgrade");
+    }
+    let repaired = Upgrade("CannotRoute", "Service web has no ports");
+    breaks(&through(Provider::Gateway, &[(After(1), repaired)]), &["upgrade: "]);
+}
+
+#[test]
+#[ignore = "very slow"]
+fn every_provider_survives_a_crash_at_each_write_to_its_objects() {
+    for provider in Provider::ALL {
+        let script = through(provider, &[]);
+        let log = in_virtual_time(run_script(0, &script, &FaultMode::None)).log;
+        let writes = log.iter().filter(|it| !matches!(it.split(' ').nth(1), Some("GET" | "#")));
+        let is_routing = |line: &str| {
+            ["/services", "networking.", "/splitters"].iter().any(|it| line.contains(it))
+        };
+        for (number, write) in (1..).zip(writes).filter(|(_, line)| is_routing(line)) {
+            let report =
+                in_virtual_time(run_script(0, &script, &FaultMode::Crash(number, When::After)));
+            assert_eq!(report.broken, [""; 0], "{provider:?} after {write}");
+        }
     }
 }
 
@@ -150,6 +217,13 @@ fn an_operator_that_does_not_react_breaks_the_promises() {
     breaks(&muted(Partition, unrouted(60), 1, RollBack), &["leak: 5% unapproved"]);
     breaks(&muted(Partition, unrouted(60), 1, LoseNewPods), &["report: ", "failing: "]);
     breaks(&muted(BlueGreen, SWITCH, 3, Apply), &["return: "]);
+    for provider in Provider::ALL {
+        breaks(&through(provider, &[(Pause(2), MuteOperator), (After(1), JumpBack)]), &["leak: "]);
+    }
+    breaks(
+        &through(Provider::Services, &[(Pause(1), MuteOperator), (After(1), Mishap::LosePreview)]),
+        &["preview: "],
+    );
 }
 
 #[test]
