@@ -12,6 +12,8 @@ use super::{HTTP, Parent, Release, Sides, field, headers, serving};
 use crate::traffic::items;
 
 const BY_HEADER: &str = "let the step match by a header that no rule names";
+const SEVERAL_ROOTS: &str = "is the delegate of several matches, which would need different rules \
+                             for the step; give each its own delegate, or give the step a share";
 
 /// Adds the copies, or says why the step's matches or header changes cannot be expressed.
 pub(super) fn add(object: &mut Value, sides: &Sides, release: &Release) -> Result<(), String> {
@@ -28,7 +30,7 @@ pub(super) fn add(object: &mut Value, sides: &Sides, release: &Release) -> Resul
         for parent in parents.iter().filter(|_| sides.is_served_by(rule)) {
             let inherited = rule.get("headers").unwrap_or(&parent.headers);
             headers::check(inherited, release.header_changes.as_ref())?;
-            for mut copy in narrowed(rule, parent, &release.matches)? {
+            for mut copy in narrowed(rule, parent, &parents, &release.matches)? {
                 let has_path = |it: &Value| it["uri"] == copy["match"][0]["uri"];
                 if has_unseen_parent && !parent.pairs(rule).iter().any(|it| has_path(it.0)) {
                     return Err(format!(
@@ -51,27 +53,50 @@ pub(super) fn add(object: &mut Value, sides: &Sides, release: &Release) -> Resul
 }
 
 /// One copy for each match, because a rewrite depends on it.
-fn narrowed(rule: &Value, parent: &Parent, steps: &[RequestMatch]) -> Result<Vec<Value>, String> {
+fn narrowed(
+    rule: &Value,
+    parent: &Parent,
+    parents: &[&Parent],
+    steps: &[RequestMatch],
+) -> Result<Vec<Value>, String> {
     let mut copies = Vec::new();
     for (own, outer) in parent.pairs(rule) {
         for step in steps {
             let Some(both) = intersection(own, outer, step)? else { continue };
-            let (mut copy, rewrite) =
-                (rule.clone(), rule.get("rewrite").unwrap_or(&parent.rewrite));
-            let old =
-                Condition::read(own.get("uri").unwrap_or(&outer["uri"])).unwrap_or(Prefix("/"));
-            let new = Condition::read(&both["uri"]).filter(|new| *new != old);
-            if let Some((target, new)) =
-                rewrite["uri"].as_str().filter(|it| !it.is_empty()).zip(new)
-            {
-                copy["rewrite"] = rewrite.clone();
-                copy["rewrite"]["uri"] = json!(rewritten(target, old, new)?);
-            }
+            let rewrite_under = |parent: &Parent, outer: &Value| {
+                let rewrite = rule.get("rewrite").unwrap_or(&parent.rewrite);
+                adapted(rewrite, own.get("uri").unwrap_or(&outer["uri"]), &both["uri"])
+            };
+            let (mut copy, rewrite) = (rule.clone(), rewrite_under(parent, outer)?);
             copy["match"] = json!([both]);
+            // Istio joins the copy with every match of a root that it narrows, not only with `outer`.
+            for &other in parents {
+                for (_, outer) in other.pairs(&copy) {
+                    let had_it = other.pairs(rule).contains(&(own, outer));
+                    if !had_it || rewrite_under(other, outer)? != rewrite {
+                        return Err(SEVERAL_ROOTS.to_owned());
+                    }
+                }
+            }
+            if let Some(rewrite) = rewrite {
+                copy["rewrite"] = rewrite;
+            }
             copies.push(copy);
         }
     }
     Ok(copies)
+}
+
+/// The `rewrite` of a copy that matches the path `new` instead of `old`; `None` if it needs no change.
+fn adapted(rewrite: &Value, old: &Value, new: &Value) -> Result<Option<Value>, String> {
+    let old = Condition::read(old).unwrap_or(Prefix("/"));
+    let new = Condition::read(new).filter(|new| *new != old);
+    let Some((target, new)) = rewrite["uri"].as_str().filter(|it| !it.is_empty()).zip(new) else {
+        return Ok(None);
+    };
+    let mut adapted = rewrite.clone();
+    adapted["uri"] = json!(rewritten(target, old, new)?);
+    Ok(Some(adapted))
 }
 
 /// The match for the requests that fit all three; `None` if it is certain that there are none.

@@ -152,13 +152,18 @@ fn pair(all: &mut Vec<Value>, canaries: Vec<(&Sides, Value)>) -> Vec<u64> {
 fn unscale(all: &mut [Value], moved: &[u64], recorded: &[Weight]) {
     let (count, mut unused) = (all.len(), Vec::from_iter(recorded.iter().enumerate()));
     let any_serves = all.iter().any(|it| of(it) > 0);
+    let has_stayed = |(place, was): &(usize, &Weight)| {
+        recorded.len() == count && all[*place]["destination"] == was.destination
+    };
+    let stayed = Vec::from_iter(unused.iter().map(has_stayed));
     for (at, (to, moved)) in all.iter_mut().zip(moved).enumerate() {
         let (kept, whole) = (of(to), of(to) + moved);
         // An edit may have moved a destination, or made it equal to another.
         let likeness = |(place, was): &(usize, &Weight)| {
             let is_same = was.destination == to["destination"];
             let is_in_place = *place == at && recorded.len() == count;
-            (is_same || is_in_place).then_some((was.kept == kept, is_same, is_in_place))
+            let is_free = is_in_place || !stayed[*place];
+            (is_same || is_in_place).then_some((was.kept == kept, is_free, is_same, is_in_place))
         };
         let best = unused.iter().enumerate().filter_map(|(at, it)| Some((likeness(it)?, at))).max();
         match best.map(|(_, at)| unused.remove(at).1) {
