@@ -53,14 +53,15 @@ pub enum Error {
         /// What is missing.
         message: String,
     },
-    /// The server stored a status without its checks, so no verdict would outlast the reconcile.
-    #[error(
-        "the installed CRD drops status.check of {object}, so no step can pass; upgrade the CRDs, or remove \
-         the annotation sluice.dev/check"
-    )]
+    /// The server stored a status without a part that has to outlast the reconcile.
+    #[error("the installed CRD drops status.{field} of {object}, so no step can pass; {remedy}")]
     OutdatedDefinition {
         /// Kind and key.
         object: String,
+        /// The field of the status.
+        field: &'static str,
+        /// What to do.
+        remedy: &'static str,
     },
 }
 

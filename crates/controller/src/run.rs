@@ -76,6 +76,7 @@ impl Controller {
         watches.push(triggers.caches.watch_nodes(client, namespace, seed));
         watches.push(triggers.caches.watch_checks(client, namespace, seed));
         watches.push(triggers.caches.watch_networks(client, namespace, seed));
+        watches.push(triggers.caches.watch_traffic_routings(client, namespace, seed));
         Self {
             lease: Lease::of(&context),
             state: LoopState::new(Reconciler { context, api_client, outbox, kruise_manager }),

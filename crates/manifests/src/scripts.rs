@@ -3,6 +3,7 @@
 use engine::traffic::Split;
 use objects::traffic::Router;
 use objects::traffic::script::{CONFIG_MAP, Effect, NAMESPACE, Run, Scripts, Sources, config_map};
+use resources::Finding;
 use serde_json::Value;
 
 use crate::object::own_namespace;
@@ -13,6 +14,16 @@ pub fn is_config_map(object: &Value) -> bool {
     object["kind"] == "ConfigMap"
         && object["metadata"]["name"] == CONFIG_MAP
         && own_namespace(object).is_none_or(|it| it == NAMESPACE)
+}
+
+/// Without a namespace, the ConfigMap usually lands in that of the application.
+pub(crate) fn misplaced(object: &Value) -> Option<Finding> {
+    (is_config_map(object) && own_namespace(object).is_none()).then(|| {
+        let words = format!(
+            "has no namespace, but scripts are read only in {NAMESPACE}; add `namespace: {NAMESPACE}`"
+        );
+        Finding::warning("metadata", words)
+    })
 }
 
 /// The scripts in the files, before any has run.

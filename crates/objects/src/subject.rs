@@ -14,10 +14,12 @@ pub enum Front {
     Rollout,
     /// `BatchRelease`.
     BatchRelease,
+    /// `TrafficRouting`. It has no workload, so no command finds one and no summary describes one.
+    TrafficRouting,
 }
 
 impl Front {
-    /// All of them, in order.
+    /// All that have a workload, in order.
     pub const ALL: [Self; 3] = [Self::StatefulsetRollout, Self::Rollout, Self::BatchRelease];
 
     /// The kind of its resource.
@@ -26,6 +28,7 @@ impl Front {
             Self::StatefulsetRollout => "StatefulsetRollout",
             Self::Rollout => "Rollout",
             Self::BatchRelease => "BatchRelease",
+            Self::TrafficRouting => "TrafficRouting",
         }
     }
 
@@ -34,6 +37,7 @@ impl Front {
         match self {
             Self::StatefulsetRollout => "bedrock.operator.slack.com/v1",
             Self::Rollout | Self::BatchRelease => "rollouts.kruise.io/v1beta1",
+            Self::TrafficRouting => "rollouts.kruise.io/v1alpha1",
         }
     }
 
@@ -43,6 +47,7 @@ impl Front {
             Self::StatefulsetRollout => "statefulsetrollouts",
             Self::Rollout => "rollouts",
             Self::BatchRelease => "batchreleases",
+            Self::TrafficRouting => "trafficroutings",
         }
     }
 }

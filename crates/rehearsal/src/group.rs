@@ -11,6 +11,21 @@ use crate::files::{as_workload, text};
 use crate::report::Group;
 use crate::{Error, MAX_PODS, Options, Rehearsal};
 
+fn as_neighbour(manifest: &Manifest) -> Manifest {
+    manifest.with(as_workload(&manifest.object))
+}
+
+/// How many objects of each kind play no part in any of the rehearsals.
+fn ignored(rehearsals: &[&Rehearsal], all: &ManifestSet) -> BTreeMap<String, usize> {
+    let playing = rehearsals.iter().flat_map(|it| it.files.applied().chain(&it.files.neighbours));
+    let playing = Vec::from_iter(playing.map(as_neighbour));
+    let mut ignored = BTreeMap::new();
+    for manifest in all.manifests().filter(|it| !playing.contains(&as_neighbour(it))) {
+        *ignored.entry(text(&manifest.object["kind"]).to_owned()).or_default() += 1;
+    }
+    ignored
+}
+
 impl Rehearsal {
     /// The release of a rollout's manifests, from an earlier version that runs on all Pods.
     ///
@@ -59,6 +74,17 @@ impl Rehearsal {
             )));
         }
         own.joined(all)
+    }
+
+    /// For rehearsals that are reported together: what plays in one is not called ignored in another.
+    pub fn together(mut rehearsals: Vec<Self>, all: &ManifestSet) -> Vec<Self> {
+        if rehearsals.len() > 1 {
+            let ignored = ignored(&Vec::from_iter(rehearsals.iter().flat_map(Self::members)), all);
+            for it in &mut rehearsals {
+                it.files.ignored.clone_from(&ignored);
+            }
+        }
+        rehearsals
     }
 
     /// This rollout and its peers, in the order of their turns.
@@ -125,20 +151,10 @@ impl Rehearsal {
         if self.peers.is_empty() {
             return Ok(self);
         }
-        let as_neighbour = |it: &Manifest| it.with(as_workload(&it.object));
         let members = self.members();
         let applied: Vec<Manifest> =
             members.iter().flat_map(|it| it.files.applied()).map(as_neighbour).collect();
-        let mut ignored = BTreeMap::new();
-        for manifest in all.manifests() {
-            let seen = as_neighbour(manifest);
-            if !applied.contains(&seen)
-                && !members.iter().any(|it| it.files.neighbours.contains(&seen))
-            {
-                *ignored.entry(text(&manifest.object["kind"]).to_owned()).or_default() += 1;
-            }
-        }
-        self.files.ignored = ignored;
+        self.files.ignored = ignored(&members, all);
         for files in self.peers.iter_mut().map(|it| &mut it.files).chain([&mut self.files]) {
             files.neighbours.retain(|it| !applied.contains(it));
         }
@@ -156,7 +172,7 @@ impl Rehearsal {
 pub(crate) fn rollout_name(front: Front, name: &str) -> RolloutName {
     let kind = match front {
         Front::StatefulsetRollout => NamedKind::StatefulsetRollout,
-        Front::Rollout | Front::BatchRelease => NamedKind::Rollout,
+        Front::Rollout | Front::BatchRelease | Front::TrafficRouting => NamedKind::Rollout,
     };
     RolloutName { kind: Some(kind), name: name.to_owned() }
 }

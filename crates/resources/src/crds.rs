@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use crate::checks::RolloutCheck;
 use crate::rollout;
 use crate::statefulset_rollout::StatefulsetRollout;
+use crate::traffic_routing::TrafficRouting;
 
 /// The conversion webhook's Service in the checked-in CRDs; the default of `sluice install`.
 pub const WEBHOOK: (&str, &str) = ("sluice-system", "sluice-webhook");
@@ -33,7 +34,7 @@ pub fn crd_manifests(service: (&str, &str)) -> Vec<Value> {
 fn crds_converted_by(service: (&str, &str)) -> Vec<CustomResourceDefinition> {
     let mut crds = vec![StatefulsetRollout::crd()];
     crds.extend(rollout::crds(service));
-    crds.push(RolloutCheck::crd());
+    crds.extend([TrafficRouting::crd(), RolloutCheck::crd()]);
     crds
 }
 

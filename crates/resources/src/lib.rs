@@ -35,6 +35,7 @@ pub mod replicas;
 mod schema;
 pub mod slack;
 pub mod structural;
+pub mod traffic_routing;
 pub mod update_rules;
 
 pub use crds::{crd_manifests, crds, generated_files, to_yaml};

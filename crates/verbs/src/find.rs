@@ -79,7 +79,7 @@ impl FoundRollout {
                 StatefulsetRolloutProgress::read(&self.raw).ok()?.stranded()
             }
             Front::Rollout => RolloutProgress::read(&self.raw).ok()?.stranded(),
-            Front::BatchRelease => None,
+            Front::BatchRelease | Front::TrafficRouting => None,
         }
     }
 

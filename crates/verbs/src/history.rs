@@ -78,7 +78,7 @@ pub async fn history(session: &Session, found: &FoundRollout) -> Result<History,
                 releases: releases(session, found).await?,
             }
         }
-        Front::BatchRelease => {
+        Front::BatchRelease | Front::TrafficRouting => {
             return found.refuse(
                 RefusalReason::Unsupported,
                 "has no history; use `kubectl rollout history` on its workload",

@@ -84,7 +84,7 @@ impl Observation {
                 let direction = direction(&rollout, &summary);
                 (summary, verdict, direction)
             }
-            Front::BatchRelease => {
+            Front::BatchRelease | Front::TrafficRouting => {
                 let seen: BatchRelease = decoded(&found.raw, "batchrelease")?;
                 let reference = seen.spec.workload_ref.clone().unwrap_or_default();
                 let workload = workload(session, &found.namespace, &reference).await?;

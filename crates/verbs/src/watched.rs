@@ -65,7 +65,7 @@ impl Watched {
                 let stable = facts.stable().map(|it| it.hash.clone());
                 (stable, facts.rollout.status.and_then(|it| it.check), facts.workload)
             }
-            Front::BatchRelease => return Ok(None),
+            Front::BatchRelease | Front::TrafficRouting => return Ok(None),
         };
         let status = status.map(|it| it.to_engine()).filter(CheckStatus::is_open);
         let cluster = &found.raw["metadata"]["annotations"][resources::checks::CLUSTER_ANNOTATION];

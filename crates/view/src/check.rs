@@ -50,7 +50,9 @@ impl CheckView {
     pub fn step(&self, front: Front) -> String {
         match front {
             Front::StatefulsetRollout => format!("{}%", self.status.watch.step),
-            Front::Rollout | Front::BatchRelease => format!("step {}", self.status.watch.step),
+            Front::Rollout | Front::BatchRelease | Front::TrafficRouting => {
+                format!("step {}", self.status.watch.step)
+            }
         }
     }
 

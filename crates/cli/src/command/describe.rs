@@ -98,7 +98,9 @@ async fn show(
             of_statefulset_rollout(session, &found, paint, room, now).await?
         }
         Front::Rollout => of_rollout(session, &found, paint, room, now).await?,
-        Front::BatchRelease => of_release(session, &found, paint, room, now).await?,
+        Front::BatchRelease | Front::TrafficRouting => {
+            of_release(session, &found, paint, room, now).await?
+        }
     };
     out.document(flags.output.into(), &described, |paint| text(&described, paint, now))?;
     Ok(Exit::Done)

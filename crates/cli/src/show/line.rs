@@ -22,7 +22,9 @@ pub(crate) fn line(all: &Summary, paint: Paint) -> String {
 /// A BatchRelease's message does not have the state of its batch.
 pub(super) fn progress(all: &Summary) -> String {
     match all.front {
-        Front::BatchRelease => format!("{} {}", all.progress(), all.step_state),
+        Front::BatchRelease | Front::TrafficRouting => {
+            format!("{} {}", all.progress(), all.step_state)
+        }
         Front::Rollout | Front::StatefulsetRollout => all.progress(),
     }
 }

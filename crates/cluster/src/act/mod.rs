@@ -24,7 +24,10 @@ pub mod annotations;
 mod canary;
 mod evictions;
 pub mod history;
+pub mod probe;
 pub mod rollout;
+pub mod route;
+pub mod traffic_routing;
 pub mod statefulset_rollout;
 mod work;
 

@@ -1,12 +1,14 @@
 //! Writes statuses at the observed resourceVersion. On a conflict the caller drops its decision and
 //! reconciles again, which picks up the concurrent edit.
 //!
-//! RBAC: `update` on `status` of `statefulsetrollouts`, `rollouts` and `batchreleases`.
+//! RBAC: `update` on `status` of `statefulsetrollouts`, `rollouts`, `batchreleases` and `trafficroutings`.
 //!
 //! We use PUT rather than PATCH: the conflict keeps a second leader from acting, and stale fields
 //! get removed. The API server ignores everything but the status.
 
-use engine::front::{batch_release, rollout};
+use std::collections::BTreeMap;
+
+use engine::front::{batch_release, rollout, traffic_routing};
 use engine::world::Uid;
 use http::Method;
 use objects::key::Key;
@@ -16,6 +18,7 @@ use resources::StoredNotice;
 use resources::rollout::engine::rollout::rollout_status;
 use resources::rollout::{BatchRelease, Rollout, release_status};
 use resources::statefulset_rollout::{self, StatefulsetRollout};
+use resources::traffic_routing::TrafficRouting;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -27,6 +30,8 @@ use crate::cache::triggers::Cached;
 use crate::error::Error;
 use crate::observe;
 use crate::wire::{self, ApiRequest, Content};
+
+const CHECK: &str = "check";
 
 /// Writes the status of a `StatefulsetRollout`, remembers it until the watch shows it, and returns
 /// the new resourceVersion.
@@ -45,7 +50,7 @@ pub async fn statefulset_rollout(
         uid: &observed.uid,
         resource_version: &observed.resource_version,
         spec: &observed.rollout.spec,
-        has_check: status.check.is_some(),
+        needs: &[(CHECK, status.check.is_some())],
     };
     let mut status = statefulset_rollout::status(status, &observed.rollout);
     status.notices = notices.to_vec();
@@ -74,7 +79,7 @@ pub async fn rollout(
         uid: &observed.uid,
         resource_version: &observed.resource_version,
         spec: &observed.rollout.spec,
-        has_check: status.check.is_some(),
+        needs: &[(CHECK, status.check.is_some()), ("sharedRouting", status.shared.is_some())],
     };
     let mut status =
         rollout_status(status, observed.rollout.status.as_ref(), observed.rollout.spec.style());
@@ -101,11 +106,31 @@ pub async fn batch_release(
         uid: &observed.uid,
         resource_version: &observed.resource_version,
         spec: &observed.release.spec,
-        has_check: false,
+        needs: &[],
     };
     let mut status = release_status(status, &observed.release);
     status.notices = notices.to_vec();
     put::<BatchRelease>(api_client, caches, target, status).await
+}
+
+/// The same for a `TrafficRouting`.
+///
+/// # Errors
+/// The request failed or timed out.
+pub async fn traffic_routing(
+    api_client: &ApiClient,
+    caches: &Caches,
+    observed: &observe::traffic_routing::Observed,
+    status: &traffic_routing::Status,
+) -> Result<String, Error> {
+    let target = Target {
+        key: &observed.key,
+        uid: &observed.uid,
+        resource_version: &observed.resource_version,
+        spec: &observed.routing.spec,
+        needs: &[("rollouts", !status.rollouts.is_empty()), ("routes", !status.routes.is_empty())],
+    };
+    put::<TrafficRouting>(api_client, caches, target, status.clone().into()).await
 }
 
 /// The object that a status is written to.
@@ -116,8 +141,8 @@ struct Target<'a, S> {
     resource_version: &'a str,
     /// The observed spec. The server requires it, but does not change it.
     spec: &'a S,
-    /// Whether the status has `check`, which an older CRD drops.
-    has_check: bool,
+    /// The fields that an older CRD drops, and whether the status has each.
+    needs: &'a [(&'static str, bool)],
 }
 
 #[derive(Serialize)]
@@ -135,18 +160,13 @@ struct Body<'a, Spec, Status> {
 #[serde(default)]
 struct Written {
     metadata: WrittenMeta,
-    status: WrittenStatus,
+    status: BTreeMap<String, IgnoredAny>,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 struct WrittenMeta {
     resource_version: String,
-}
-
-#[derive(Default, Deserialize)]
-struct WrittenStatus {
-    check: Option<IgnoredAny>,
 }
 
 /// Writes `status`, remembers it until the watch shows it, and returns the new resourceVersion.
@@ -160,7 +180,7 @@ where
     Resource<T>: Cached<StoreKey = ()>,
     T::Status: Serialize,
 {
-    let Target { key, uid, resource_version, spec, has_check } = target;
+    let Target { key, uid, resource_version, spec, needs } = target;
     let subject = Subject::new(T::FRONT, key.clone());
     let object = format!("{} {key}", T::FRONT.kind().to_lowercase());
     let body = Body {
@@ -189,8 +209,12 @@ where
         let message = "it has no metadata.resourceVersion".to_owned();
         return Err(Error::Unreadable { object, message });
     }
-    if has_check && written.status.check.is_none() {
-        return Err(Error::OutdatedDefinition { object });
+    if let Some(&(field, _)) = needs.iter().find(|it| it.1 && !written.status.contains_key(it.0)) {
+        let remedy = match field {
+            CHECK => "upgrade the CRDs, or remove the annotation sluice.dev/check",
+            _ => "apply the output of `sluice crds`",
+        };
+        return Err(Error::OutdatedDefinition { object, field, remedy });
     }
     caches.wrote::<T>(key, uid, &version, status);
     Ok(version)

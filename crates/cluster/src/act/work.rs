@@ -139,6 +139,18 @@ impl<'a> ActionRun<'a> {
         }
     }
 
+    /// `None` if the object does not exist or the action was stopped.
+    pub(super) async fn read(&mut self, path: &str, what: &str) -> Result<Option<Value>, Error> {
+        if !self.may() {
+            return Ok(None);
+        }
+        let object = format!("{what} of {}", self.subject);
+        match wire::get(&self.api_client.client, &object, path).await {
+            Err(Error::Gone { .. }) => Ok(None),
+            read => read.map(Some),
+        }
+    }
+
     /// Sends a conditional merge patch, unless the action has to stop.
     pub(super) async fn patch(&mut self, object: &Object<'_>, body: Value) -> Result<(), Error> {
         if !self.may() {

@@ -8,11 +8,13 @@ pub(crate) mod triggers;
 pub(crate) mod table;
 pub(crate) mod nodes;
 pub(crate) mod rollout_checks;
+pub(crate) mod traffic_routings;
 pub mod written;
 pub mod pending;
 pub mod placement;
 pub mod readings;
 pub(crate) mod group;
+mod scripts;
 mod snapshot;
 
 mod templates;
@@ -44,6 +46,7 @@ use crate::cache::readings::Readings;
 use crate::cache::resource::{Resource, Served};
 use crate::cache::rollout_checks::RolloutChecks;
 use crate::cache::table::Table;
+use crate::cache::traffic_routings::TrafficRoutings;
 use crate::cache::triggers::{Cached, Woken};
 use crate::cache::written::PendingStatuses;
 use crate::watch::{self, WatchUpdate};
@@ -82,6 +85,8 @@ pub(crate) struct Stores {
     pub(crate) nodes: Nodes,
     pub(crate) rollout_checks: RolloutChecks,
     pub(crate) networks: Networks,
+    pub(crate) traffic_routings: TrafficRoutings,
+    script_runs: scripts::ScriptRuns,
     /// The labels that Pods, and Nodes, have in common.
     pub(crate) label_pool: LabelPool,
     pub(crate) placement_changes: PlacementChanges,
@@ -317,7 +322,9 @@ impl Caches {
             let all = each_table!(K, store_key => {
                 K::source(store_key).title == kind && K::table(&stores, store_key).shows(version)
             });
-            all.into_iter().any(|shown| shown) || stores.networks.shows(kind, version)
+            all.into_iter().any(|shown| shown)
+                || stores.networks.shows(kind, version)
+                || stores.traffic_routings.shows(kind, version)
         });
     }
 
@@ -353,7 +360,8 @@ impl Stores {
         let first = self.statefulset_rollouts.keys().map(subject(Front::StatefulsetRollout));
         let second = self.rollouts.keys().map(subject(Front::Rollout));
         let third = self.releases.keys().map(subject(Front::BatchRelease));
-        first.chain(second).chain(third)
+        let fourth = self.traffic_routings.table.keys().map(subject(Front::TrafficRouting));
+        first.chain(second).chain(third).chain(fourth)
     }
 
     /// The metadata of a subject, if it is there.
@@ -363,6 +371,7 @@ impl Stores {
             Front::StatefulsetRollout => self.statefulset_rollouts.get(key).map(|it| &it.meta),
             Front::Rollout => self.rollouts.get(key).map(|it| &it.meta),
             Front::BatchRelease => self.releases.get(key).map(|it| &it.meta),
+            Front::TrafficRouting => self.traffic_routings.table.get(key).map(|it| &it.meta),
         }
     }
 

@@ -178,7 +178,7 @@ impl Stores {
     pub(crate) fn rules_of(&self, subject: &Subject) -> Option<&ReadRules> {
         match subject.front {
             Front::StatefulsetRollout => Some(&self.statefulset_rollouts.get(&subject.key)?.rules),
-            Front::Rollout => None,
+            Front::Rollout | Front::TrafficRouting => None,
             Front::BatchRelease => {
                 let rollout = self.rollouts.get(&subject.key)?;
                 (Some(&rollout.workload) == self.releases.get(&subject.key).map(|it| &it.workload))
@@ -237,7 +237,7 @@ impl Stores {
                 Some(&written.map(|it| &it.status).or(stored)?.evicting)
             }
             Front::BatchRelease => Some(&self.release_status(&subject.key)?.evicting),
-            Front::Rollout => None,
+            Front::Rollout | Front::TrafficRouting => None,
         }
     }
 

@@ -78,7 +78,7 @@ impl<'de, T: Served> Deserialize<'de> for Resource<T> {
         let change_id_synced = last_syncer(&object, "/spec/changeID").is_some();
         let synced = match T::FRONT {
             Front::StatefulsetRollout => synced(&object),
-            Front::Rollout | Front::BatchRelease => Synced::default(),
+            Front::Rollout | Front::BatchRelease | Front::TrafficRouting => Synced::default(),
         };
         if let Some(metadata) = object["metadata"].as_object_mut() {
             metadata.remove("managedFields");

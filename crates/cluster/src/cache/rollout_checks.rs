@@ -88,7 +88,7 @@ impl Caches {
         let meta = match subject.front {
             Front::StatefulsetRollout => &stores.statefulset_rollouts.get(&subject.key)?.meta,
             Front::Rollout => &stores.rollouts.get(&subject.key)?.meta,
-            Front::BatchRelease => return None,
+            Front::BatchRelease | Front::TrafficRouting => return None,
         };
         meta.annotations.get(resources::checks::CLUSTER_ANNOTATION).cloned()
     }

@@ -107,6 +107,7 @@ impl Cached for Resource<Rollout> {
         if change.new.is_none() {
             stores.prune_readings();
         }
+        stores.wake_traffic_routings_of(&change.key, woken);
         // Its BatchRelease may be waiting to remove the last Pod behind that Service.
         let [was, is] = [&change.old, &change.new].map(|it| {
             let status = it.as_ref().and_then(|it| it.object.as_ref().ok()?.status.as_ref());
@@ -334,6 +335,9 @@ impl Cached for CachedPod {
         for pod in [&change.old, &change.new].into_iter().flatten() {
             if let Some(workload) = stores.workload_of(pod) {
                 stores.wake_for_pods(&workload, woken);
+                for subject in stores.subjects_for_workload(&workload) {
+                    stores.wake_traffic_routings_of(&subject.key, woken);
+                }
             }
         }
         stores.networks.wake_for_pod(change, woken);
@@ -425,7 +429,7 @@ impl Stores {
     }
 
     /// The labels of a workload's Pod template, as it stands.
-    fn template_labels(&self, workload: &WorkloadKey) -> Option<&Value> {
+    pub(crate) fn template_labels(&self, workload: &WorkloadKey) -> Option<&Value> {
         self.workload(workload).map(|seen| seen.spec.template_labels())
     }
 }

@@ -7,6 +7,7 @@ use objects::cached::meta::Meta;
 use objects::key::Key;
 use resources::rollout::{BatchReleaseStatus, RolloutStatus};
 use resources::statefulset_rollout::StatefulsetRolloutStatus;
+use resources::traffic_routing::TrafficRoutingStatus;
 
 /// The pending statuses of all fronts.
 #[derive(Default)]
@@ -14,6 +15,7 @@ pub struct PendingStatuses {
     pub(crate) statefulset_rollouts: Statuses<StatefulsetRolloutStatus>,
     pub(crate) rollouts: Statuses<RolloutStatus>,
     pub(crate) releases: Statuses<BatchReleaseStatus>,
+    pub(crate) traffic_routings: Statuses<TrafficRoutingStatus>,
 }
 
 /// The pending statuses of one front.

@@ -116,7 +116,7 @@ impl Stores {
                 let status = written.or(seen.object.as_ref().ok()?.status.as_ref())?;
                 (&seen.meta, &seen.workload, &status.check)
             }
-            Front::BatchRelease => return None,
+            Front::BatchRelease | Front::TrafficRouting => return None,
         };
         Some((&meta.uid, workload.as_ref()?, check.as_ref()?.to_engine()))
     }

@@ -38,7 +38,7 @@ pub(super) fn deleted(admission: &Webhook, object: &Value) -> Vec<String> {
             )
             .map(|it| ending::batch_release_deleted(&it.world))
         }
-        None => None,
+        Some(Front::TrafficRouting) | None => None,
     };
     warnings.unwrap_or_default()
 }

@@ -143,6 +143,7 @@ impl Metrics {
             let phases = match gauges.front {
                 Front::StatefulsetRollout | Front::Rollout => &self.rollouts,
                 Front::BatchRelease => &self.releases,
+                Front::TrafficRouting => continue,
             };
             phases.get_or_create(&labels("phase", gauges.phase)).inc_by(by);
             if let Some(reason) = &gauges.blocked {
@@ -171,6 +172,16 @@ pub struct Gauges {
 }
 
 impl Gauges {
+    /// It adds nothing: its problems count as those of its Rollouts.
+    pub(crate) const OF_TRAFFIC_ROUTING: Self = Self {
+        front: Front::TrafficRouting,
+        phase: "",
+        blocked: None,
+        leaked: 0,
+        awaits_approval: false,
+        traffic: None,
+    };
+
     pub(crate) fn of(status: &engine::front::statefulset_rollout::Status) -> Self {
         let blocked = status.reason_code.filter(|reason| reason.blocks());
         Self {

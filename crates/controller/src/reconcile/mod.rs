@@ -17,6 +17,7 @@ use crate::outbox::Outbox;
 mod autoscalers;
 mod batch_release;
 mod borrowed;
+mod definition;
 mod detached;
 mod history;
 mod resource;
@@ -26,6 +27,7 @@ pub(crate) mod state;
 mod statefulset_rollout;
 #[cfg(test)]
 mod tests;
+mod traffic_routing;
 
 pub(crate) use detached::Finished;
 
@@ -86,7 +88,12 @@ async fn dispatch(scope: &Scope<'_>, state: &mut ReconcileState) -> Option<Next>
             let next = sequence::run::<observe::rollout::Observed>(scope, state).await?;
             Next { wake: earlier(next.wake, state.last_look.tend(scope).await), ..next }
         }
-        (Front::BatchRelease, Some(manager)) => Next { wake: Some(manager.until), gauges: None },
+        (Front::TrafficRouting, None) => {
+            sequence::run::<observe::traffic_routing::Observed>(scope, state).await?
+        }
+        (Front::BatchRelease | Front::TrafficRouting, Some(manager)) => {
+            Next { wake: Some(manager.until), gauges: None }
+        }
         (Front::BatchRelease, None) => {
             let next = sequence::run::<observe::batch_release::Observed>(scope, state).await?;
             Next { wake: earlier(next.wake, state.autoscalers.tend(scope).await), ..next }

@@ -11,6 +11,7 @@
 pub mod rollout;
 pub mod statefulset_rollout;
 pub mod batch_release;
+pub mod traffic_routing;
 
 /// Where the new Pods of a release come from.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

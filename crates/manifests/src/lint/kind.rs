@@ -1,8 +1,10 @@
 //! Finds an `apiVersion` or `kind` that is written wrongly.
 
+use engine::traffic::NetworkRef;
 use objects::Front;
 use resources::rollout::Version;
 use resources::rollout::names::GROUP;
+use resources::rollout::traffic::kinds::NetworkKind;
 use resources::{Finding, checks};
 use serde_json::Value;
 
@@ -39,6 +41,16 @@ pub(super) fn misspelt(object: &Value) -> Option<Finding> {
         return wrong("kind", "is missing: this is not a Kubernetes object".to_owned());
     }
     other(version, kind)
+}
+
+/// A near miss of a known kind would pass for one that needs a script.
+pub(super) fn misspelt_reference(reference: &NetworkRef) -> Option<String> {
+    let NetworkRef { api_version, kind, .. } = reference;
+    // Two edits would make an HTTPRoute of a TCPRoute.
+    let is_close = |it: &str| strsim::osa_distance(&it.to_lowercase(), &kind.to_lowercase()) <= 1;
+    let meant =
+        NetworkKind::all().find(|it| it.is(api_version, it.kind) && is_close(it.kind))?.kind;
+    (meant != kind).then(|| format!("names the kind {kind:?}; did you mean {meant}?"))
 }
 
 fn of_kruise(version: &str, kind: &str) -> Option<Finding> {

@@ -6,9 +6,11 @@ pub mod budgets;
 mod checks;
 mod kind;
 mod report;
-mod routes;
+pub mod routes;
+mod shared;
 pub mod steps;
 
+use objects::traffic::script::{Effect, Run};
 use objects::{Front, Kind};
 use resources::rollout::{self, ValidationContext, WorkloadClaim};
 use resources::statefulset_rollout::{self, Capabilities, denies};
@@ -16,16 +18,16 @@ use resources::{Finding, FindingKind};
 use serde_json::Value;
 
 pub use self::report::{LintReport, LocatedFinding};
-use crate::fields;
 use crate::object::{is_budget, is_check, resource, stored, title, workload_kind};
 use crate::set::ManifestSet;
+use crate::{fields, scripts};
 
 /// Checks every file and object.
-pub fn lint(set: &ManifestSet) -> LintReport {
+pub fn lint(set: &ManifestSet, run_script: Run) -> LintReport {
     let claims =
         set.objects().filter(|it| it["kind"] == "Rollout").filter_map(WorkloadClaim::of).collect();
     let managed = set.objects().filter_map(|it| Some(&set.workload_of(it)?.object)).collect();
-    let linter = Linter { set, claims, managed };
+    let linter = Linter { set, claims, managed, run_script };
     let mut report = LintReport::default();
     for file in set.files() {
         if let Some(services) = file.services {
@@ -46,6 +48,7 @@ struct Linter<'a> {
     claims: Vec<WorkloadClaim>,
     /// The workloads that a Rollout or BatchRelease names.
     managed: Vec<&'a Value>,
+    run_script: Run,
 }
 
 impl Linter<'_> {
@@ -59,7 +62,12 @@ impl Linter<'_> {
                 (&mut report.rollouts, self.statefulset_rollout(object))
             }
             Some(Front::Rollout | Front::BatchRelease) => {
-                (&mut report.rollouts, self.rollout(object))
+                (&mut report.rollouts, self.rollout(object, &mut report.scripts))
+            }
+            Some(Front::TrafficRouting) => {
+                let findings =
+                    shared::check(object, self.set, self.run_script, &mut report.scripts);
+                (report.traffic_routings.get_or_insert(0), findings)
             }
             None if is_check(object) => (&mut report.checks, self.check(object)),
             None => (&mut report.others, self.other(object)),
@@ -81,7 +89,7 @@ impl Linter<'_> {
     }
 
     /// A Rollout or BatchRelease.
-    fn rollout(&self, object: &Value) -> Vec<Finding> {
+    fn rollout(&self, object: &Value, effects: &mut Vec<Effect>) -> Vec<Finding> {
         let workload = self.set.workload_of(object).map(|it| &it.object);
         let context =
             ValidationContext { others: &self.claims, workload, ..ValidationContext::default() };
@@ -95,8 +103,10 @@ impl Linter<'_> {
                 Some(workload) => findings.extend(steps::check(object, &stored, workload)),
                 None => findings.extend(self.misnamed(object, &stored["spec"]["workloadRef"])),
             }
-            findings.extend(routes::check(&stored, self.set));
+            findings.extend(routes::check(&stored, self.set, self.run_script, effects));
             findings.extend(annotations::check(&stored));
+            findings.extend(shared::misnamed(&stored, self.set));
+            findings.extend(shared::exposed(&stored, self.set));
         }
         // The webhook keeps the wording of OpenKruise, which has no remedy.
         let with_remedy = |it: Finding| match it.kind {
@@ -124,7 +134,7 @@ impl Linter<'_> {
                 findings
             }
             None if is_budget(object) => fields::budget(object),
-            _ => Vec::new(),
+            _ => Vec::from_iter(scripts::misplaced(object)),
         }
     }
 

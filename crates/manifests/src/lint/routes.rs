@@ -12,7 +12,8 @@ use serde::Deserialize;
 use serde_json::Value;
 use view::workload::replicas;
 
-use crate::object::{namespace, title, workload_kind};
+use super::kind::misspelt_reference;
+use crate::object::{self, namespace, title, workload_kind};
 use crate::scripts::{self, Trial};
 use crate::set::ManifestSet;
 
@@ -45,17 +46,21 @@ pub(super) fn entries(
     let scripts = scripts::of_files(all);
     let mut findings: Vec<Finding> = Vec::new();
     for (index, targets) in spec.entries.iter().enumerate() {
+        let path = match owner {
+            Owner::Rollout(it) => format!("{}.trafficRoutings[{index}]", it.spec.strategy.path()),
+            Owner::Shared(..) => format!("spec.objectRef[{index}]"),
+        };
+        if let Some(words) = targets.references.iter().find_map(misspelt_reference) {
+            findings.push(Finding::error(format!("{path}.customNetworkRefs"), words));
+            continue;
+        }
         let objects = select(targets, &routes);
         let router = Router { owner, targets, objects: &objects, scripts: &scripts };
         let trial = Trial::of(&router, &spec.steps, run);
         effects.extend(trial.effects);
         let Review { misfit, refusals, warnings, .. } = review(&router, &spec.steps, stored, all);
-        let blocks =
-            problem(&router, &spec.steps, all).into_iter().chain(misfit).chain(trial.untried);
-        let path = match owner {
-            Owner::Rollout(it) => format!("{}.trafficRoutings[{index}]", it.spec.strategy.path()),
-            Owner::Shared(..) => format!("spec.objectRef[{index}]"),
-        };
+        let blocks = problem(&router, &spec.steps, all).into_iter().chain(misfit.map(blocking));
+        let blocks = blocks.chain(trial.untried);
         let found = blocks.chain(warnings.into_iter().map(|it| it.message));
         let errors = refusals
             .into_iter()
@@ -70,15 +75,31 @@ pub(super) fn entries(
     findings
 }
 
+/// What in the files would block a release through this entry, unless the cluster differs.
+pub fn obstacles(
+    router: &Router<'_>,
+    steps: &[Option<Split>],
+    stored: &Value,
+    all: &ManifestSet,
+) -> Vec<String> {
+    let misfit = review(router, steps, stored, all).misfit;
+    problem(router, steps, all).into_iter().chain(misfit.map(blocking)).collect()
+}
+
+fn blocking(why: String) -> String {
+    why + ". As the files stand, a release would be blocked"
+}
+
 /// The first thing that is wrong with the Service and the routes themselves.
 fn problem(router: &Router<'_>, steps: &[Option<Split>], all: &ManifestSet) -> Option<String> {
     let mut users = Part::all(router.targets).filter(|(part, _)| !part.is_generated());
     let Some((part, name)) = users.find(|(part, _)| !router.objects.contains_key(part)) else {
-        return Some(router.problem(steps)?.message);
+        return Some(blocking(router.problem(steps)?.message));
     };
     // Without any object of its kind, it is probably kept elsewhere.
     let kind = part.kind(router.targets);
-    let other = title(of_kind(all, kind).next()?);
+    let distance = |it: &&Value| strsim::osa_distance(object::name(it), &name);
+    let other = title(of_kind(all, kind).min_by_key(distance)?);
     Some(format!("{kind} {name:?} is not in the files, but {other:?} is; check name and namespace"))
 }
 

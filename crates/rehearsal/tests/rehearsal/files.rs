@@ -47,8 +47,9 @@ fn every_style_with_traffic_routing_shows_its_shares_and_ends_with_new_pods_alon
 
 #[test]
 fn a_rollout_is_played_with_its_traffic_routing_and_blocked_without_it() {
-    let mut objects = resources::parse(include_str!("../../../../examples/traffic-shared.yaml")).unwrap();
-    objects.retain(|it| it["kind"] != "Rollout" || it["metadata"]["name"] == "cart");
+    let mut objects =
+        resources::parse(include_str!("../../../../examples/traffic-shared.yaml")).unwrap();
+    objects.reverse();
     let report = play(&objects, exact());
     assert_eq!((report.outcome, report.end.old_ready), (Outcome::Finishes, 0), "{report:#?}");
     objects.retain(|it| it["kind"] != "TrafficRouting");

@@ -17,7 +17,7 @@ pub mod plan;
 pub mod spec;
 pub mod rollout_history;
 pub mod rollout_status;
-mod schema;
+pub(crate) mod schema;
 mod slack;
 pub mod traffic;
 pub mod v1alpha1;

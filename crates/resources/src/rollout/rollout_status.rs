@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::traffic::{TrafficShare, TrafficStatus, TrafficWarning};
+use super::traffic::{SharedRouting, TrafficShare, TrafficStatus, TrafficWarning};
 use super::{blue_green, schema};
 use crate::details::StoredDetails;
 use crate::group::GroupStatus;
@@ -88,6 +88,10 @@ pub struct RolloutStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub traffic_share: Option<TrafficShare>,
 
+    /// The release's part in a TrafficRouting. Unset once its routes have left the new Pods.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shared_routing: Option<SharedRouting>,
+
     /// What may hurt about the Services and routes, and holds nothing up.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub traffic_warnings: Vec<TrafficWarning>,
@@ -142,9 +146,13 @@ impl RolloutStatus {
             .collect()
     }
 
-    /// Whether the release has a canary Service.
+    /// Whether the release has a canary Service, of its own or through a TrafficRouting.
     pub fn has_canary_service(&self) -> bool {
-        self.traffic.as_ref().is_some_and(|it| it.canary_revision.is_some() || it.all_revisions)
+        self.shared_routing.as_ref().is_some_and(|it| it.routed)
+            || self
+                .traffic
+                .as_ref()
+                .is_some_and(|it| it.canary_revision.is_some() || it.all_revisions)
     }
 
     /// Whether all steps are done, and the workload is being handed back.

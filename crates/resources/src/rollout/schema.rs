@@ -24,23 +24,23 @@ pub(super) fn deadline(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "type": "integer", "format": "int32", "minimum": 1 })
 }
 
-pub(super) fn small_integer(_: &mut SchemaGenerator) -> Schema {
+pub(crate) fn small_integer(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "type": "integer", "format": "int32" })
 }
 
 /// An object that is stored unchanged. [`super::traffic`] reads and checks it.
-pub(super) fn carried(_: &mut SchemaGenerator) -> Schema {
+pub(crate) fn carried(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "type": "object", "x-kubernetes-preserve-unknown-fields": true })
 }
 
-pub(super) fn matches(_: &mut SchemaGenerator) -> Schema {
+pub(crate) fn matches(_: &mut SchemaGenerator) -> Schema {
     json_schema!({
         "type": "array", "maxItems": 16,
         "items": { "type": "object", "x-kubernetes-preserve-unknown-fields": true },
     })
 }
 
-pub(super) fn traffic_routings(_: &mut SchemaGenerator) -> Schema {
+pub(crate) fn traffic_routings(_: &mut SchemaGenerator) -> Schema {
     json_schema!({
         "type": "array",
         "items": {

@@ -86,6 +86,7 @@ fn every_field_of_the_resources_is_in_the_docs() {
     // A BatchRelease's page refers to the Rollout's for the fields that they share.
     assert_eq!(undocumented_fields("BatchRelease", &["batchrelease", "rollout"], 30), none);
     assert_eq!(undocumented_fields("StatefulsetRollout", &["statefulsetrollout"], 50), none);
+    assert_eq!(undocumented_fields("TrafficRouting", &["trafficrouting", "rollout"], 20), none);
     assert_eq!(undocumented_fields("RolloutCheck", &["rolloutcheck"], 10), none);
     assert_eq!(undocumented_fields("RolloutHistory", &["rollouthistory"], 10), none);
 }

@@ -4,3 +4,4 @@ mod checks;
 mod docs;
 mod manifests;
 mod rollout;
+mod traffic_routing;

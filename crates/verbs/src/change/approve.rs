@@ -28,7 +28,7 @@ pub(super) fn decide(
     checks::refuse_failed(found, forward)?;
     match found.front {
         Front::Rollout => steps(found, step, forward.is_some_and(CheckView::holds_step)),
-        Front::BatchRelease => batches(found, step),
+        Front::BatchRelease | Front::TrafficRouting => batches(found, step),
         Front::StatefulsetRollout => found.refuse(
             RefusalReason::Unsupported,
             &format!(

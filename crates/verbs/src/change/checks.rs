@@ -24,7 +24,7 @@ pub(super) fn current(found: &FoundRollout) -> Result<Option<CheckView>, VerbErr
             let rollout: StatefulsetRollout = decoded(&found.raw, "statefulsetrollout")?;
             (StatefulsetRolloutProgress::of(&rollout).check, rollout.metadata)
         }
-        Front::BatchRelease => return Ok(None),
+        Front::BatchRelease | Front::TrafficRouting => return Ok(None),
     };
     Ok(status.filter(|it| it.is_open()).map(|it| CheckView::of(it, &meta)))
 }

@@ -18,6 +18,7 @@ mod restart;
 mod resume;
 mod retry;
 pub(crate) mod rollback;
+mod shared_routing;
 mod traffic;
 pub mod undo;
 

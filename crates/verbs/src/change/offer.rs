@@ -237,7 +237,7 @@ fn is_under_way(it: &Summary) -> bool {
         Front::StatefulsetRollout => {
             !it.current || it.phase == Phase::Pending || it.phase == Phase::InProgress
         }
-        Front::Rollout | Front::BatchRelease => it.state.is_in_progress(),
+        Front::Rollout | Front::BatchRelease | Front::TrafficRouting => it.state.is_in_progress(),
     }
 }
 

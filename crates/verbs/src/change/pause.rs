@@ -34,6 +34,8 @@ pub(super) fn decide(found: &FoundRollout) -> Result<Edit, VerbError> {
         Front::BatchRelease if patch::is_release_paused(found) => {
             Ok(Edit::none("is paused already"))
         }
-        Front::BatchRelease => Ok(Edit::by(patch::pause_release(found, true), message)),
+        Front::BatchRelease | Front::TrafficRouting => {
+            Ok(Edit::by(patch::pause_release(found, true), message))
+        }
     }
 }

@@ -55,7 +55,9 @@ pub(super) fn sync_advice(
 ) -> Option<String> {
     let syncer = match found.front {
         Front::StatefulsetRollout => last_syncer(&found.raw, ROLLOUT_TEMPLATE),
-        Front::Rollout | Front::BatchRelease => last_syncer(&workload.raw, WORKLOAD_TEMPLATE),
+        Front::Rollout | Front::BatchRelease | Front::TrafficRouting => {
+            last_syncer(&workload.raw, WORKLOAD_TEMPLATE)
+        }
     }?;
     let then = match rejects {
         true => "it is held back and the rollout reads as failed",

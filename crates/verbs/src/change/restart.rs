@@ -26,7 +26,7 @@ pub(super) async fn decide(
         Front::Rollout => {
             of_rollout(found, &RolloutFacts::fetch(session, found.raw.clone()).await?, now)
         }
-        Front::BatchRelease => found.refuse(
+        Front::BatchRelease | Front::TrafficRouting => found.refuse(
             RefusalReason::Unsupported,
             "follows its workload's template: restart the workload instead",
         ),

@@ -19,7 +19,7 @@ pub(super) fn decide(found: &FoundRollout) -> Result<Edit, VerbError> {
         Front::BatchRelease if patch::is_release_paused(found) => {
             Ok(Edit::by(patch::pause_release(found, false), "is resumed"))
         }
-        Front::BatchRelease => Ok(Edit::none(format!(
+        Front::BatchRelease | Front::TrafficRouting => Ok(Edit::none(format!(
             "is not paused. To start its next batch:\n  {}",
             found.command("approve")
         ))),

@@ -60,7 +60,7 @@ pub(super) fn decide(
             "never gives up, so there is nothing to retry: it continues when its Pods are ready. To \
              see why it waits, and the ways out:\n  {get}"
         )),
-        Front::BatchRelease => found.refuse(RefusalReason::Unsupported, &format!(
+        Front::BatchRelease | Front::TrafficRouting => found.refuse(RefusalReason::Unsupported, &format!(
             "never gives up, so there is nothing to retry. To see why it waits:\n  {get}"
         )),
     }

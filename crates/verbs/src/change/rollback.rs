@@ -38,6 +38,7 @@ pub(super) fn choices(found: &FoundRollout, workload: &WorkloadFacts) -> String 
 pub(super) fn in_batches(found: &FoundRollout, workload: &WorkloadFacts) -> bool {
     found.raw["metadata"]["annotations"][ROLLBACK_IN_BATCH] == "true"
         && workload.kind.facts().rolls_back_in_batches
+        && found.raw["status"]["sharedRouting"].is_null()
 }
 
 /// Pods that run another revision, and all of them; those that are going already are left out.

@@ -96,7 +96,7 @@ async fn attempt(
             let facts = RolloutFacts::fetch(session, found.raw.clone()).await?;
             send(session, &found, options, of_rollout(&found, &facts, options.to_revision)?).await
         }
-        Front::BatchRelease => unsupported(&found),
+        Front::BatchRelease | Front::TrafficRouting => unsupported(&found),
     }
 }
 

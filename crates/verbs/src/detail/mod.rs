@@ -47,7 +47,7 @@ impl AnyView {
                 view.summary.warnings.extend(caveat::of_rollout(session, &facts).await);
                 Self::Rollout(Box::new(view))
             }
-            Front::BatchRelease => {
+            Front::BatchRelease | Front::TrafficRouting => {
                 let release: BatchRelease = decoded(&raw, "batchrelease")?;
                 let reference = release.spec.workload_ref.clone().unwrap_or_default();
                 let workload = crate::find::workload(session, &found.namespace, &reference).await?;

@@ -25,7 +25,7 @@ impl AnyFacts {
                 Self::StatefulsetRollout(StatefulsetRolloutFacts::fetch(session, raw).await?.into())
             }
             Front::Rollout => Self::Rollout(RolloutFacts::fetch(session, raw).await?.into()),
-            Front::BatchRelease => return unsupported(found),
+            Front::BatchRelease | Front::TrafficRouting => return unsupported(found),
         })
     }
 
@@ -41,7 +41,7 @@ impl AnyFacts {
                 let rollout = decoded(&raw, "rollout")?;
                 Self::Rollout(RolloutFacts { rollout, raw, workload, release: None }.into())
             }
-            Front::BatchRelease => return unsupported(found),
+            Front::BatchRelease | Front::TrafficRouting => return unsupported(found),
         })
     }
 

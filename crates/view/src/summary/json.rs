@@ -33,7 +33,7 @@ impl Serialize for Summary {
         match self.front {
             Front::Rollout => rollout(self, &mut map)?,
             Front::StatefulsetRollout => statefulset_rollout(self, &mut map)?,
-            Front::BatchRelease => batch_release(self, &mut map)?,
+            Front::BatchRelease | Front::TrafficRouting => batch_release(self, &mut map)?,
         }
         optional(&mut map, "warnings", Some(&self.warnings).filter(|it| !it.is_empty()))?;
         map.end()
@@ -63,6 +63,7 @@ fn rollout<M: SerializeMap>(it: &Summary, to: &mut M) -> Result<(), M::Error> {
     to.serialize_entry("updatedReadyReplicas", &it.updated_ready_replicas)?;
     to.serialize_entry("readyReplicas", &it.ready_replicas)?;
     optional(to, "traffic", it.traffic.as_ref())?;
+    optional(to, "routing", Some(&it.routing).filter(|it| !it.is_empty()))?;
     optional(to, "domain", it.domain.as_ref())?;
     optional(to, "group", it.group.as_ref())?;
     optional(to, "strandedReplicas", it.stranded.as_ref().map(|it| it.count).as_ref())?;

@@ -22,7 +22,7 @@ impl Summary {
         let (step, steps) = (self.step, self.plan.len());
         match self.front {
             Front::StatefulsetRollout => format!("{}%", self.percent),
-            Front::BatchRelease => format!("batch {step}/{steps}"),
+            Front::BatchRelease | Front::TrafficRouting => format!("batch {step}/{steps}"),
             Front::Rollout if self.is_in_step() => {
                 let share = self.traffic.as_ref().map(|it| format!(", {}", it.brief()));
                 format!("step {step}/{steps}{}", share.unwrap_or_default())
@@ -39,7 +39,7 @@ impl Summary {
             Front::StatefulsetRollout => {
                 format!("{ready} ready, {} available", self.available_replicas)
             }
-            Front::BatchRelease => of_them,
+            Front::BatchRelease | Front::TrafficRouting => of_them,
             Front::Rollout if !self.is_counted => return format!("{updated} updated, {of_them}"),
             Front::Rollout if self.fits_no_node => {
                 return "0 Pods, as its template fits no Node".to_owned();

@@ -10,6 +10,8 @@ mod pace;
 mod statefulset_rollout;
 mod revision;
 mod rollout;
+mod scripts;
+mod shared;
 
 use std::borrow::Cow;
 use std::path::PathBuf;
@@ -103,9 +105,12 @@ async fn of_name(flags: &PlanArgs, name: &RolloutName, out: &mut Out) -> Command
             let budgets = facts.workload.as_ref().map_or(&[][..], |it| &it.budgets);
             let mut planned = rollout::planned(&found.raw, &source, Some(&state), budgets)?;
             planned.warning = verbs::caveat::unheld_release(&session, &facts).await;
+            planned.add_routing(
+                scripts::tried(&found.raw, &ManifestSet::default(), Some(&session)).await,
+            );
             print_rollout(flags, &planned.with(checks, group), out)
         }
-        Front::BatchRelease => Ok(found.refuse(
+        Front::BatchRelease | Front::TrafficRouting => Ok(found.refuse(
             RefusalReason::Unsupported,
             "is a BatchRelease: plan the Rollout that is to replace it, or see `sluice get`",
         )?),
@@ -208,6 +213,7 @@ async fn of_manifest(
     };
     let mut planned = rollout::planned(&stored, &source, None, &budgets)?;
     planned.warning = warning;
+    planned.add_routing(scripts::tried(&stored, &set, cluster.as_ref()).await);
     let group = group::planned(&stored, &set, cluster.as_ref()).await;
     let checks = checks::planned(&stored, &set, cluster.as_ref()).await;
     print_rollout(flags, &planned.with(checks, group), out)

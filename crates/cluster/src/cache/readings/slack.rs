@@ -94,7 +94,7 @@ impl Stores {
                 let message = rollout.status.as_ref().and_then(|it| it.slack_message.clone());
                 (&seen.meta, rollout.subscription(), message)
             }
-            Front::BatchRelease => return None,
+            Front::BatchRelease | Front::TrafficRouting => return None,
         };
         let in_status = message.map(|message| SlackReceipt { message, stored: true });
         let receipt = self.slack_receipt(&meta.uid).or(in_status);

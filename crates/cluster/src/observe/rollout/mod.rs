@@ -3,6 +3,7 @@
 pub(crate) mod marks;
 pub(crate) mod network;
 mod review;
+mod shared;
 mod stable;
 mod coverage;
 mod rejected;
@@ -22,6 +23,7 @@ use objects::json::annotation;
 use objects::key::Key;
 use objects::kind::Kind;
 use objects::subject::WorkloadKey;
+use objects::traffic::script::Scripts;
 use objects::workload::{
     Snapshot, WorkloadCounts, hand_back, held as is_still_held, is_blue_green, min_ready_pace,
     own_availability, raised_sets,
@@ -60,6 +62,8 @@ pub struct Observed {
     pub release_pod_metadata: Value,
     /// The API path of the revision that `onFailure: RollBack` restores. Without one, the rollout holds.
     pub rollback_source: Option<String>,
+    /// The routing scripts, with their results.
+    pub scripts: Scripts,
     /// The engine's input.
     pub world: inner::World,
 }
@@ -98,7 +102,9 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::RolloutSettings) ->
         resource_version.clone_from(&written.resource_version);
         Arc::make_mut(&mut rollout).status = Some(written.status.clone());
     }
-    let status = rollout.status.as_ref().map(convert::engine_rollout_status).unwrap_or_default();
+    let mut status =
+        rollout.status.as_ref().map(convert::engine_rollout_status).unwrap_or_default();
+    status.traffic = resources::rollout::traffic::recorded(&rollout);
     let release = stores.releases.get(key);
     let (workload, live, mut evidence) = workload(&stores, seen, &rollout, &status);
     evidence.checkpoint = resources::checkpoint::read(&rollout.metadata);
@@ -123,6 +129,7 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::RolloutSettings) ->
         label_contested: false,
         rejected: None,
         network: None,
+        shared: shared::read(&stores, seen),
         group: stores.group(&seen.subject()),
         coverage: inner::NodeCoverage::default(),
         evidence,
@@ -143,6 +150,11 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::RolloutSettings) ->
         world.rollout.on_failure = OnFailure::Hold;
     }
     Some(Observed {
+        scripts: world
+            .network
+            .as_ref()
+            .map(|_| stores.scripts(&seen.subject()))
+            .unwrap_or_default(),
         rollback_source,
         key: key.clone(),
         slack: stores.slack_receipt(&seen.meta.uid),

@@ -3,13 +3,13 @@
 use engine::front::rollout as inner;
 use objects::labels::Labels;
 use objects::subject::WorkloadKey;
+use objects::traffic::Router;
 use objects::traffic::review::{Review, Surroundings, Workload};
-use objects::traffic::{Lookup, Router};
 use resources::rollout::Rollout;
 
 use crate::cache::Stores;
-use crate::cache::network::Access;
 use crate::cache::resource::Resource;
+use crate::observe::network::looked_up;
 
 pub(super) fn read(
     stores: &Stores,
@@ -18,13 +18,9 @@ pub(super) fn read(
     world: &inner::World,
 ) -> Review {
     let namespace = seen.meta.namespace.as_str();
-    let look_up = |lookup| stores.networks.look_up(lookup, namespace);
     let own = seen.workload.as_ref().and_then(|key| Some((key, stores.snapshot(key)?)));
     let releases = world.status.phase == Some(inner::Phase::Progressing);
     let around = Surroundings {
-        classes: look_up(Lookup::IngressClasses),
-        policies: look_up(Lookup::TlsPolicies).unwrap_or_default(),
-        scripts: look_up(Lookup::Scripts).and_then(|mut all| all.pop()),
         workload: own.as_ref().map(|(key, snapshot)| Workload {
             title: title(key),
             spec: snapshot.spec(),
@@ -34,16 +30,11 @@ pub(super) fn read(
         other_pods: other_pods(stores, seen, router),
         budgets: stores.budgets.in_namespace(namespace).collect(),
         step: world.status.canary.as_ref().filter(|_| releases).map_or(0, |it| it.current_step),
+        ..looked_up(stores, namespace)
     };
     let steps = world.rollout.traffic.as_ref().map_or(&[][..], |it| &it.steps);
     let mut review = Review::of(router, steps, &around);
     review.misfit = review.misfit.or_else(|| unlabelled(router, around.workload.as_ref()?));
-    for lookup in Lookup::all(router.targets) {
-        let access = stores.networks.lookup_access(lookup);
-        if matches!(access, Access::Forbidden | Access::Failing) {
-            review.warnings.push(lookup.unread(access == Access::Forbidden));
-        }
-    }
     review
 }
 

@@ -67,7 +67,7 @@ causes! {
         "the manager of OpenKruise Rollouts runs on this cluster ({holder})";
     NotServed { error: String } => Reason::NotServed,
         "{error}";
-    Withheld => Reason::NotServed,
+    Withheld => Reason::HeldAfterUpgrade,
         "an earlier version of Sluice did not serve {object}, and an upgrade starts no release and changes no \
          route: to let it go on, edit the Rollout, for example its spec.changeID";
     WithheldRollback => Reason::NotServed,

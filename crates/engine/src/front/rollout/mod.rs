@@ -13,6 +13,7 @@
 mod world;
 mod workload;
 mod coverage;
+mod membership;
 mod status;
 mod decision;
 mod cause;
@@ -29,6 +30,7 @@ pub use crate::reason::Reason;
 pub use advance::health::probation;
 pub use coverage::{ACCEPT_LOST_NODES, LostNodes, NodeCoverage};
 pub use decision::{Action, Decision};
+pub use membership::{Membership, Shared, SharedState};
 pub(crate) use stage::Stage;
 pub use status::{Canary, Condition, ConditionKind, Finalising, Phase, Status, StepState};
 pub use workload::{UpdatedPods, WorkloadSummary};

@@ -1,14 +1,11 @@
 //! Takes in what has happened since the last reconcile. Nothing is proposed here, and no release moves.
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 
 use super::advance::{change, check, traffic};
 use super::{Reconcile, Stage, World};
 use crate::group::Group;
-use crate::traffic::GatewayPatience;
-
-/// How long a rollback waits for a Gateway's confirmation.
-const ROLLBACK_PATIENCE: SignedDuration = SignedDuration::from_secs(60);
+use crate::traffic::{GatewayPatience, ROLLBACK_PATIENCE};
 
 pub(super) fn read(world: &World, now: Timestamp) -> Reconcile<'_> {
     let mut cx = Reconcile::new(world, now);

@@ -196,7 +196,8 @@ impl<'a> Reconcile<'a> {
     /// Whether a rollback goes through the steps. With routing it never does.
     pub(super) fn rolls_back_in_batches(&self, workload: &WorkloadSummary) -> bool {
         let rollout = &self.world.rollout;
-        rollout.rollback_in_batch && rollout.traffic.is_none() && workload.rolls_back_in_batches
+        let is_routed = rollout.traffic.is_some() || self.world.shared.is_some();
+        rollout.rollback_in_batch && !is_routed && workload.rolls_back_in_batches
     }
 
     /// The steps; empty if they are invalid, which is checked earlier.

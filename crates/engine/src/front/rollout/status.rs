@@ -52,6 +52,8 @@ pub struct Status {
     pub traffic: Option<TrafficStatus>,
     /// `trafficShare`: where requests go during a release.
     pub share: Option<EffectiveShare>,
+    /// `sharedRouting`.
+    pub shared: Option<super::Membership>,
     /// `trafficWarnings`.
     pub traffic_warnings: Vec<TrafficProblem>,
 }

@@ -20,7 +20,7 @@ use crate::traffic::{Network, TrafficSpec};
 use crate::world::{Pod, Uid};
 
 use super::status::Status;
-use super::{NodeCoverage, WorkloadSummary};
+use super::{NodeCoverage, Shared, WorkloadSummary};
 
 /// The input of one decision.
 #[derive(Clone, Debug, PartialEq)]
@@ -35,6 +35,8 @@ pub struct World {
     pub release: Option<OwnedRelease>,
     /// Its Services and routes; `None` if it routes no traffic, or they have not been read yet.
     pub network: Option<Network>,
+    /// Its TrafficRouting.
+    pub shared: Option<Shared>,
     /// Describes another release manager running on this cluster: that of OpenKruise Rollouts.
     pub other_manager: Option<String>,
     /// Whether the operator recently had to restore the webhook's label on the workload more than once.

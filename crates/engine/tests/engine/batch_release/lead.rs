@@ -135,6 +135,7 @@ impl Led {
             release: self.exists().then(|| self.release()),
             other_manager: None,
             label_contested: false,
+            shared: None,
             rejected: None,
             group: None,
             coverage: Default::default(),

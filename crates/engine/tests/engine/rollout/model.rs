@@ -183,6 +183,7 @@ impl Cluster {
             }),
             other_manager: None,
             label_contested: false,
+            shared: None,
             rejected: None,
             group: None,
             coverage: Default::default(),

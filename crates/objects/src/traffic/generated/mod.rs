@@ -2,30 +2,31 @@
 
 mod keys;
 
-use kube::{Resource, ResourceExt};
 use resources::canonical::fingerprint;
-use resources::rollout::Rollout;
 use serde_json::{Value, json};
 
-use super::{Part, canary_name, items, text};
-
-/// Annotation with the name of the Rollout that has created the object. Unlike an owner, it survives a restore.
-const CREATED_FOR: &str = "sluice.dev/canary-of";
+use super::{Owner, Part, canary_name, items, text};
+use crate::cached::network::CREATED_FOR;
 
 /// Annotation with the keys that [`copy_metadata`] has written, and a hash of their values.
 const COPIED: &str = "sluice.dev/copied";
 
-/// Whether the object was created for a Rollout of this name, by Sluice or by OpenKruise Rollouts.
-pub(super) fn is_ours(object: &Value, rollout: &Rollout) -> bool {
-    let (metadata, name) = (&object["metadata"], rollout.name_any());
-    let is_rollout = |owner: &Value| {
-        owner["controller"] == true
-            && owner["kind"] == "Rollout"
-            && text(&owner["apiVersion"]).starts_with("rollouts.kruise.io/")
-            && owner["name"] == name
+/// Whether the object was created for an owner of this kind and name, by Sluice or by OpenKruise Rollouts.
+pub(super) fn is_ours(object: &Value, owner: Owner<'_>) -> bool {
+    let metadata = &object["metadata"];
+    let is_owner = |reference: &Value| {
+        reference["controller"] == true
+            && reference["kind"] == owner.kind()
+            && text(&reference["apiVersion"]).starts_with("rollouts.kruise.io/")
+            && reference["name"] == owner.name()
     };
-    metadata["annotations"][CREATED_FOR] == name
-        || items(&metadata["ownerReferences"]).iter().any(is_rollout)
+    metadata["annotations"][CREATED_FOR] == owner.id()
+        || items(&metadata["ownerReferences"]).iter().any(is_owner)
+}
+
+/// For whom Sluice has created the object.
+pub(super) fn owner_id(object: &Value) -> Option<&str> {
+    object["metadata"]["annotations"][CREATED_FOR].as_str()
 }
 
 /// An object without spec, to stand beside `original`.
@@ -72,13 +73,13 @@ pub(super) fn copy_metadata(object: &mut Value, original: &Value, part: Part) {
 /// have left it. A finalizer would keep the Service, but the garbage collector would remove its endpoints.
 pub(super) fn own(
     object: &mut Value,
-    rollout: &Rollout,
+    owner: Owner<'_>,
     original: &Value,
     api_version: &str,
     kind: &str,
 ) {
     let metadata = &mut object["metadata"];
-    metadata["annotations"][CREATED_FOR] = json!(rollout.name_any());
+    metadata["annotations"][CREATED_FOR] = json!(owner.id());
     let beside = json!({
         "apiVersion": api_version,
         "kind": kind,
@@ -86,12 +87,12 @@ pub(super) fn own(
         "uid": original["metadata"]["uid"],
     });
     // The garbage collector removes a reference to an owner that is being deleted.
-    let controller = rollout.metadata.deletion_timestamp.is_none().then(|| {
+    let controller = owner.metadata().deletion_timestamp.is_none().then(|| {
         json!({
-            "apiVersion": Rollout::api_version(&()),
-            "kind": "Rollout",
-            "name": rollout.name_any(),
-            "uid": rollout.uid(),
+            "apiVersion": owner.api_version(),
+            "kind": owner.kind(),
+            "name": owner.name(),
+            "uid": owner.metadata().uid,
             "controller": true,
             "blockOwnerDeletion": true,
         })

@@ -76,6 +76,7 @@ impl Stage {
         let checked = json!({"metadata": {"annotations": {"sluice.dev/check": "web"}}});
         self.send("PATCH", ROLLOUT, &checked).await;
         tokio::time::sleep(Duration::from_secs(10)).await;
+        self.drop_stale_finalizer().await;
         // The optional CRDs are deleted, and the operator waits for them.
         for name in MAY_BE_MISSING {
             self.send("DELETE", &format!("{DEFINITIONS}/{name}"), &json!({})).await;

@@ -97,6 +97,7 @@ pub fn engine_rollout_status(status: &RolloutStatus) -> inner::Status {
         inherited_replicas: status.inherited_replicas.map(narrow),
         stable_nodes: status.stable_nodes.map(narrow),
         details: status.current_details(),
+        shared: status.shared_routing.clone().map(Into::into),
         share: status.traffic_share.as_ref().map(Into::into),
         traffic_warnings: status.traffic_warnings.iter().map(Into::into).collect(),
         domain: status.domain.clone(),
@@ -129,13 +130,26 @@ fn canary_in(canary: &CanaryStatus) -> inner::Canary {
     }
 }
 
+/// Words that only 0.10.0 and earlier wrote. They mark the refusals that end by the upgrade alone, once a script for
+/// a built-in Ingress class runs.
+const LIFTED_BY_SCRIPTS: [&str; 2] =
+    ["which Sluice does not run; remove that key", "if it does read them"];
+
 /// `None` for a condition type that we don't own.
 fn condition_in(condition: &RolloutCondition) -> Option<inner::Condition> {
     let (updated, since) = times(condition);
+    let reason = match inner::Reason::of(&condition.reason) {
+        Some(inner::Reason::CannotRoute)
+            if LIFTED_BY_SCRIPTS.iter().any(|words| condition.message.contains(words)) =>
+        {
+            inner::Reason::NotServed
+        }
+        reason => reason.unwrap_or(inner::Reason::None),
+    };
     Some(inner::Condition {
         kind: inner::ConditionKind::of(&condition.type_)?,
         holds: condition.status == "True",
-        reason: inner::Reason::of(&condition.reason).unwrap_or(inner::Reason::None),
+        reason,
         message: condition.message.clone(),
         updated,
         since,
@@ -166,6 +180,7 @@ pub fn rollout_status(
         canary_status,
         blue_green_status,
         traffic: status.traffic.as_ref().map(Into::into),
+        shared_routing: status.shared.clone().map(Into::into),
         traffic_share: status.share.as_ref().map(Into::into),
         traffic_warnings: status.traffic_warnings.iter().map(Into::into).collect(),
         inherited_replicas: status.inherited_replicas.map(i64::from),

@@ -6,7 +6,7 @@ use crate::finding::Finding;
 use crate::rollout::spec::StepFields;
 
 /// The rules of the step at `path`; `None` if they cannot be read.
-pub(super) fn read(step: &StepFields, path: &str, out: &mut Vec<Finding>) -> Option<StepRules> {
+pub(crate) fn read(step: &StepFields, path: &str, out: &mut Vec<Finding>) -> Option<StepRules> {
     static MATCH: Shape<RequestMatch> = Shape::new();
     static CHANGES: Shape<HeaderChanges> = Shape::new();
     let before = out.len();

@@ -119,7 +119,7 @@ fn an_invalid_rollout_admitted_in_an_outage_is_reported_in_its_status() {
         let stage = Stage::set().await;
         stage.take_the_webhook_away();
         let mut canary = rollout(DEPLOYMENTS);
-        canary["spec"]["strategy"]["canary"]["trafficRoutingRef"] = json!("shared");
+        canary["spec"]["strategy"]["canary"]["trafficRoutingRef"] = json!("other/shared");
         stage.send("POST", &rollouts(""), &canary).await.expect("the API server takes it");
         let blocked = |it: &Value| {
             let conditions = it["status"]["conditions"].as_array().cloned().unwrap_or_default();

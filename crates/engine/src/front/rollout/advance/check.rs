@@ -98,6 +98,7 @@ pub(super) fn follow(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
     }
     let reached = release::has_reached(cx, index)
         && traffic::is_reached(cx, workload, index)
+        && traffic::shared::is_in_effect(cx, workload, index)
         && !health::are_starting(cx, workload);
     let routing = traffic::for_checks(cx, workload, index);
     let Some(mut check) = cx.status.check.take() else { return };

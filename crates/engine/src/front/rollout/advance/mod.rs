@@ -47,6 +47,7 @@ fn react(cx: &mut Reconcile<'_>) {
     rollback::propose(cx);
 
     traffic::propose(cx);
+    traffic::shared::follow(cx);
     rejected::follow(cx);
     stranded::wake_when_lasting(cx);
     phase::wake_when_overdue(cx);

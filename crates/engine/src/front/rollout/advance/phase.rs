@@ -33,8 +33,10 @@ pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
     }
     if let Some(copy) = cx.world.release.as_ref().filter(|_| cx.world.evidence.copied_release) {
         // Its canary Deployment goes with it.
-        if rollout.style == Style::Canary && rollout.traffic.is_some() {
-            let unread = cx.world.network.is_none().then_some(Flow::Rest);
+        if rollout.style == Style::Canary
+            && (rollout.traffic.is_some() || cx.world.shared.is_some())
+        {
+            let unread = cx.routes.is_unread().then_some(Flow::Rest);
             if let Some(flow) = unread.or_else(|| traffic::withdraw(cx)) {
                 return flow;
             }
@@ -65,11 +67,11 @@ pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
             (false, _) => cx.enter(Phase::Disabled, "Rollout is disabled"),
         };
     }
-    if let Some(obstacle) = obstacle(cx) {
-        cx.declare(ConditionKind::Blocked, true, &obstacle);
+    if withheld::holds(cx) {
         return Flow::Rest;
     }
-    if !withheld::catch_up(cx) {
+    if let Some(obstacle) = obstacle(cx) {
+        cx.declare(ConditionKind::Blocked, true, &obstacle);
         return Flow::Rest;
     }
     let blocked = cx.status.obstacle().is_some();
@@ -115,9 +117,6 @@ fn obstacle(cx: &Reconcile<'_>) -> Option<Explanation<Obstacle>> {
     let rollout = &cx.world.rollout;
     if let Some(what) = &rollout.not_served {
         return Some(cx.explain(Obstacle::NotServed { error: what.clone() }));
-    }
-    if withheld::applies(cx) {
-        return Some(cx.explain(Obstacle::Withheld));
     }
     if let Err(why) = &rollout.steps {
         return Some(cx.explain(Obstacle::InvalidPlan { error: why.clone() }));

@@ -2,6 +2,7 @@
 
 use jiff::SignedDuration;
 
+use super::traffic::shared;
 use super::{change, check, health, release, traffic};
 use crate::event::EventReason;
 use crate::front::Style;
@@ -24,7 +25,8 @@ pub(super) fn next(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
     if let Some(flow) = check::hold_pods(cx, workload, index) {
         return flow;
     }
-    if let Some(flow) = traffic::prepare(cx, workload, index) {
+    let own = traffic::prepare(cx, workload, index);
+    if let Some(flow) = own.or_else(|| shared::prepare(cx, workload, index)) {
         set_activity(cx, index, StepActivity::Routing);
         return flow;
     }
@@ -43,7 +45,8 @@ pub(super) fn next(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
             enter(cx, StepState::StepTrafficRouting)
         }
         StepState::StepTrafficRouting => {
-            let Some(flow) = traffic::reach(cx, workload, index) else {
+            let own = traffic::reach(cx, workload, index);
+            let Some(flow) = own.or_else(|| shared::reach(cx, workload, index)) else {
                 return enter(cx, StepState::StepMetricsAnalysis);
             };
             set_activity(cx, index, StepActivity::Routing);
@@ -142,6 +145,10 @@ fn paused(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32, step: 
             if !health::holds(cx, workload) {
                 cx.wait(Awaited::Share);
             }
+        }
+        Pause::Seconds(_) if !shared::is_in_effect(cx, workload, index) => {
+            set_activity(cx, index, StepActivity::Routing);
+            shared::reach(cx, workload, index);
         }
         Pause::Seconds(seconds) => {
             let since = cx.status.canary.as_mut().map(|it| *it.last_update.get_or_insert(cx.now));

@@ -31,7 +31,8 @@ fn cause(cx: &Reconcile<'_>) -> String {
     if let Some(hold) = &cx.unhealthy {
         return format!("; {hold}");
     }
-    if let Some((_, why)) = traffic::problem(cx).or_else(|| traffic::block(cx)) {
+    let problem = traffic::problem(cx).or_else(|| traffic::shared::problem(cx));
+    if let Some((_, why)) = problem.or_else(|| traffic::block(cx)) {
         return format!("; {why}");
     }
     let names_cause = |it: &Awaited| {
@@ -40,6 +41,7 @@ fn cause(cx: &Reconcile<'_>) -> String {
             Awaited::Share
                 | Awaited::Routes { .. }
                 | Awaited::Gateway { .. }
+                | Awaited::Shared { .. }
                 | Awaited::AbandonedPods { .. }
         )
     };

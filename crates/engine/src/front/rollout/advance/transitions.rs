@@ -55,6 +55,7 @@ mod tests {
             release: None,
             other_manager: None,
             label_contested: false,
+            shared: None,
             rejected: None,
             group: None,
             coverage: Default::default(),

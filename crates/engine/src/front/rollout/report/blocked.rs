@@ -35,8 +35,10 @@ pub(super) fn report(cx: &mut Report<'_>) {
 
 /// The BatchRelease's hold, but only while the Rollout waits for it and it reflects the current plan.
 fn why(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
-    if let Some(cause) =
-        restore::unknown(cx).or_else(|| lost_nodes::block(cx)).or_else(|| traffic::problem(cx))
+    if let Some(cause) = restore::unknown(cx)
+        .or_else(|| lost_nodes::block(cx))
+        .or_else(|| traffic::problem(cx))
+        .or_else(|| traffic::shared::problem(cx))
     {
         return Some(cause);
     }

@@ -137,10 +137,10 @@ fn one_workload_has_one_rollout() {
 
 #[test]
 fn what_a_record_would_put_into_the_stored_version_counts() {
-    let record = json!([{"at": "/spec/strategy/canary/trafficRoutingRef", "is": "routes"}]);
+    let record = json!([{"at": "/spec/strategy/canary/trafficRoutingRef", "is": "other/routes"}]);
     let at = "/metadata/annotations/sluice.dev~1conversion";
     let forged = with(alpha(), at, json!(record.to_string()));
-    refuse(&forged, "spec.strategy.canary.trafficRoutingRef", "the resource TrafficRouting is not");
+    refuse(&forged, "spec.strategy.canary.trafficRoutingRef", "\"other/routes\" is not the name");
     let there = convert(&beta(), Version::V1alpha1).unwrap();
     assert!(there.pointer(at).is_some());
     accept(&there);

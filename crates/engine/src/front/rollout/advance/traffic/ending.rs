@@ -1,6 +1,6 @@
 //! The traffic at the end of a release. Each function returns `None` once its part is in effect.
 
-use super::{stable_pods, superseded, wait_for};
+use super::{shared, stable_pods, superseded, wait_for};
 use crate::front::Style;
 use crate::front::rollout::advance::change;
 use crate::front::rollout::advance::finalise::{FinaliseCause, at};
@@ -15,13 +15,15 @@ pub(crate) fn before_hand_back(
     why: FinaliseCause,
     resumed: bool,
 ) -> Option<Flow> {
+    let shared = shared::leave(cx);
     finalise(cx, |cx| match why {
-        FinaliseCause::RolledBack => withdraw(cx),
+        FinaliseCause::RolledBack => withdraw_own(cx),
         FinaliseCause::Succeeded if !resumed && can_switch(cx) => {
             cx.routes.switch().map(|wait| wait_for(cx, wait))
         }
         _ => restore(cx),
     })
+    .or(shared)
 }
 
 /// Unpins once no abandoned Pod is left to get requests by that.
@@ -35,6 +37,11 @@ pub(crate) fn after_rollback(cx: &mut Reconcile<'_>) -> Option<Flow> {
 
 /// Takes requests off a revision that is abandoned.
 pub(crate) fn withdraw(cx: &mut Reconcile<'_>) -> Option<Flow> {
+    let shared = shared::leave(cx);
+    withdraw_own(cx).or(shared)
+}
+
+fn withdraw_own(cx: &mut Reconcile<'_>) -> Option<Flow> {
     let third = cx.workload().filter(|it| change::changed(cx, it) && !it.in_rollback);
     let stable_pods_return = match third {
         Some(workload) => superseded::can_revert(cx, workload),

@@ -2,7 +2,7 @@
 //!
 //! `plan` says what a step asks for. `guard` holds in every state; `step` and `ending` follow the release.
 //! `superseded` keeps a third version's Pods back. `share` holds the observed share against the step's, for
-//! pauses and checks, and `divergence` says why the two differ.
+//! pauses and checks, and `divergence` says why the two differ. `shared` is for a TrafficRouting.
 
 mod plan;
 mod guard;
@@ -12,6 +12,7 @@ mod superseded;
 mod share;
 mod checked;
 mod divergence;
+pub(crate) mod shared;
 
 pub(super) use checked::for_checks;
 pub(crate) use divergence::{block, divergence};
