@@ -3,6 +3,7 @@
 mod on_call;
 mod open_files;
 mod release_server;
+mod mistakes;
 mod scripts;
 
 use std::process::{Command, Output, Stdio};

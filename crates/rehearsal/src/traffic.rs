@@ -1,6 +1,7 @@
 //! What the timeline says of traffic.
 
 use engine::reason::Reason;
+use engine::traffic::Split;
 use resources::progress::RolloutProgress;
 use resources::progress::Share;
 use resources::rollout::Rollout;
@@ -22,8 +23,9 @@ impl Traffic {
     pub(crate) fn of(rollout: &Rollout, status: &RolloutProgress) -> Self {
         use Reason::{RoutingPending, StaleRouteStatus, UnknownIngressController};
         // A rehearsal has no proxy, so doubts about one say nothing of the user's. A divergence has its own row.
+        // What a script's change does is unknown with any proxy.
         let share = Share::now(rollout, status).map(|it| Share {
-            unverified: false,
+            unverified: it.unverified && view::traffic::is_scripted(rollout),
             diverged: false,
             ..it
         });
@@ -35,10 +37,18 @@ impl Traffic {
             )
         });
         let recorded = rollout.status.as_ref().and_then(|it| it.traffic.as_ref());
+        // The pin goes before the split, so for a moment both ways lead to new Pods.
+        let is_unpinned = recorded.is_some_and(|it| it.pinned_revision.is_none());
+        let words = |(split, share): (Split, Share)| {
+            let is_ending = is_unpinned && share.weight > split.weight;
+            let why =
+                if is_ending { " while routing ends (the Service selects them again)" } else { "" };
+            format!("traffic to the new Pods: {share}{why}")
+        };
         Self {
             is_pending: recorded.is_some_and(|it| it.applied_time.is_none()),
             percent: share.as_ref().map(|it| it.weight.unwrap_or(0)),
-            split: status.split.and(share).map(|it| format!("traffic to the new Pods: {it}")),
+            split: status.split.zip(share).map(words),
             warnings,
         }
     }

@@ -64,6 +64,11 @@ fn walk(value: &Value, schema: &Value, path: &str, out: &mut Vec<Finding>) {
         (Some("number"), Value::Number(_)) | (Some("boolean"), Value::Bool(_)) | (None, _) => {}
         // A null counts as absent; required fields are checked separately.
         (_, Value::Null) => {}
+        // Quotes would not make a step's share valid.
+        (Some("string"), Value::Number(_)) if path.ends_with("].traffic") => {
+            let message = format!("must be a percentage, but is a number; write {value}%");
+            out.push(Finding::error(path, message));
+        }
         (Some(wanted), _) => {
             let wanted = match wanted {
                 "object" => "a map",

@@ -171,6 +171,11 @@ impl Fields<'_> {
                 &format!("is {max}, which a share of failed requests, from 0 to 1, never exceeds"),
                 "write a fraction, such as 0.05 for 5%",
             ),
+            (Preset::Errors(_), Some(max), None) if max < 0.0 => self.warning(
+                "max",
+                &format!("is {max}, which fails even a version without errors"),
+                "write a fraction, such as 0.05 for 5%",
+            ),
             (Preset::Errors(_), None, Some(_)) => self.warning(
                 "min",
                 "fails a version with too few errors, and passes one with many",

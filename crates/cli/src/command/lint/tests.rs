@@ -380,7 +380,7 @@ fn what_the_operator_looks_up_is_found_in_the_files() {
         };
         let is_refused = [class, scripts, policy].contains(&rest);
         check(
-            &with(""),
+            &with(if rest == scripts { ", namespace: kruise-rollout" } else { "" }),
             &[words, if is_refused { "1 error, 0 warnings" } else { "0 errors, 1 warning" }],
         );
         if rest != class {

@@ -8,9 +8,11 @@ use engine::analysis::StepShape;
 use engine::front::Style;
 use manifests::lint::budgets;
 use manifests::lint::steps::at_size;
+use manifests::scripts::Trial;
 use objects::Kind;
 use objects::cached::CachedBudget;
-use resources::progress::RolloutProgress;
+use objects::traffic::script::Effect;
+use resources::progress::{RolloutProgress, Share};
 use resources::rollout::{Rollout, StepPlan, ValidationContext, WorkloadRef, traffic, validate};
 use resources::update_rules::UpdateRules;
 use serde::Serialize;
@@ -26,6 +28,7 @@ use view::workload::replicas;
 use super::checks::{PlannedChecks, shape};
 use super::group::PlannedGroup;
 use super::pace::{beside, bounds, order, tolerates};
+use super::scripts::Tried;
 use crate::exit::Failure;
 use crate::show::counted;
 use crate::show::paint::{Paint, Tone};
@@ -58,7 +61,16 @@ pub(super) struct RolloutPlan {
     /// The Service and routes that it changes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     routes: Vec<String>,
+    /// The same for each entry, with its provider.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    routing: Vec<String>,
+    /// The requests that its TrafficRouting sends to the new Pods.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    shared_traffic: Option<Share>,
     steps: Vec<PlannedStep>,
+    /// What routing scripts change.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    scripts: Vec<Effect>,
     /// In which order Pods go.
     order: String,
     /// How many may be missing, or too many, meanwhile.
@@ -91,6 +103,16 @@ pub(super) struct RolloutPlan {
 }
 
 impl RolloutPlan {
+    pub(super) fn add_routing(&mut self, Tried { trials, obstacles, shared }: Tried) {
+        self.shared_traffic = shared;
+        self.notes.extend(obstacles);
+        for Trial { effects, problem, untried } in trials {
+            self.scripts.extend(effects);
+            self.notes.extend(untried);
+            self.blocked = self.blocked.take().or(problem);
+        }
+    }
+
     pub(super) fn with(self, checks: Option<PlannedChecks>, group: Option<PlannedGroup>) -> Self {
         Self { checks: checks.map(|it| it.at(&self.shapes, &[], "")), group, ..self }
     }
@@ -188,7 +210,9 @@ pub(super) fn planned(
     Ok(RolloutPlan {
         shapes: views.iter().map(|it| shape(it, asked.style, replicas, is_routed)).collect(),
         style: seen.spec.style_name(),
-        routes: routing.ok().flatten().map(|it| objects(&it.targets)).unwrap_or_default(),
+        routes: routing.ok().flatten().map(|it| objects(&it.entries)).unwrap_or_default(),
+        routing: view::traffic::routing(&seen),
+        shared_traffic: None,
         blocked: unroutable
             .or_else(|| refused_rule(rollout, source.workload))
             .or_else(|| budgets::block(kind?, &resized)),
@@ -198,6 +222,7 @@ pub(super) fn planned(
         order,
         bounds,
         tolerates: tolerates(&asked, kind, workload),
+        scripts: Vec::new(),
         checks: None,
         group: None,
         warning: None,
@@ -273,14 +298,17 @@ fn end(plan: &StepPlan, replicas: u32, kind: Option<Kind>) -> String {
 
 /// Human-readable text.
 pub(super) fn render(plan: &RolloutPlan, paint: Paint, room: usize) -> String {
-    let lines: Vec<(&str, Cell)> = vec![
+    let mut lines: Vec<(&str, Cell)> = vec![
         ("Rollout", format!("{}/{}", plan.namespace, plan.name).into()),
         (
             "Workload",
             format!("{}, {}", plan.workload, counted(plan.replicas as usize, "Pod")).into(),
         ),
         ("Style", plan.style.unwrap_or_default().into()),
-        ("Routes", plan.routes.join(", ").into()),
+    ];
+    lines.extend(plan.routing.iter().map(|it| ("Routes", it.as_str().into())));
+    lines.extend(plan.shared_traffic.iter().map(|it| ("Traffic", it.to_string().into())));
+    lines.extend([
         ("Turns", plan.group.as_ref().map(PlannedGroup::words).unwrap_or_default().into()),
         ("Order", plan.order.as_str().into()),
         ("Bounds", plan.bounds.as_str().into()),
@@ -291,7 +319,7 @@ pub(super) fn render(plan: &RolloutPlan, paint: Paint, room: usize) -> String {
         ("Warning", toned(Tone::Bad, plan.warning.clone().unwrap_or_default())),
         ("Now", plan.now.as_str().into()),
         ("Domain", plan.domain.as_deref().unwrap_or_default().into()),
-    ];
+    ]);
     let mut text = pairs(paint, room, &lines);
     let states = plan.steps.iter().any(|step| !step.view.state.is_ahead());
     let named = plan.steps.iter().any(|step| !step.which.is_empty());
@@ -336,6 +364,10 @@ pub(super) fn render(plan: &RolloutPlan, paint: Paint, room: usize) -> String {
         &heading,
         &plan.steps.iter().enumerate().map(row).collect::<Vec<_>>(),
     ));
+    if !plan.scripts.is_empty() {
+        text.push('\n');
+        text.push_str(&crate::show::scripts::effects(&plan.scripts, paint));
+    }
     text.extend(plan.checks.as_ref().map(|it| it.notes(paint)));
     for note in &plan.notes {
         text.push_str(&format!("{}: {note}\n", paint.text(Tone::Busy, "note")));

@@ -147,7 +147,8 @@ fn of_files(flags: &RehearseArgs) -> Result<Prepared, Failure> {
                 let options = flags.scenario.options(input.phases(rollout.name()));
                 Rehearsal::of_files(rollout, &input.manifests, options)
             };
-            return Ok((rollouts.iter().map(rehearsal).collect::<Result<_, _>>()?, input.warnings));
+            let rehearsals = rollouts.iter().map(rehearsal).collect::<Result<_, _>>()?;
+            return Ok((Rehearsal::together(rehearsals, set), input.warnings));
         }
     };
     Err(Failure::Usage(why))

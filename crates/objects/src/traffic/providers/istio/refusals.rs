@@ -69,9 +69,12 @@ impl Mesh<'_> {
             let root = self.router.get(part)?;
             let is_below = |it: &Value| it == root || !istio::parents(root, name(it)).is_empty();
             if !self.routes().any(|(_, it)| is_below(it) && !self.routed_subsets(it).is_empty()) {
+                let remedy = self.similar_host(root).map_or("add one".to_owned(), |host| {
+                    format!("it has {host}, so correct that host, or release in its namespace")
+                });
                 let why = format!(
                     "has no rule, and no delegate in this namespace, that sends requests to the \
-                     host {hosts}; add one"
+                     host {hosts}; {remedy}"
                 );
                 return Some((part, why));
             }
@@ -91,6 +94,17 @@ impl Mesh<'_> {
                 || canary.iter().chain([stable]).any(|it| self.sides.is_host(host, it));
             (!fits).then(|| (part, format!("is for the host {host}; name one for {hosts}")))
         })
+    }
+
+    /// A destination that begins with the Service's name, but is another host to Istio.
+    fn similar_host<'a>(&self, route: &'a Value) -> Option<&'a str> {
+        let service = self.sides.stable.as_str();
+        istio::rules(route)
+            .flat_map(istio::serving)
+            .map(|it| &it["destination"]["host"])
+            .filter(|host| !self.sides.is_host(host, service))
+            .map(text)
+            .find(|host| host.split('.').next() == Some(service))
     }
 
     fn obstacle_to_subsets(&self) -> Option<(Part, String)> {
