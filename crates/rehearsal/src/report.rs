@@ -29,6 +29,9 @@ pub struct Report {
     pub budgets: Vec<Budget>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub group: Option<Group>,
+    /// The objects and the provider of each entry of `trafficRoutings`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub routing: Vec<String>,
     /// The Pods that it ends without, because their Nodes are down.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stranded: Option<String>,

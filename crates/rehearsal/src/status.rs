@@ -39,6 +39,7 @@ pub(crate) struct ObservedStatus {
     /// The Pods that are down because of Nodes, in words.
     pub(crate) stranded: Option<String>,
     pub(crate) traffic: Traffic,
+    pub(crate) routing: Vec<String>,
     pub(crate) hold: Option<Hold>,
     /// When a timed pause ends.
     pub(crate) timer: Option<Timestamp>,
@@ -117,6 +118,7 @@ impl ObservedStatus {
             updated: all.updated_replicas,
             stranded: all.stranded.as_ref().map(|it| it.message.clone()),
             traffic: Traffic::default(),
+            routing: all.routing.clone(),
             hold: None,
             timer: if let RolloutState::TimedPause(_, until) = all.state { until } else { None },
             rollback: all.rollback.clone(),

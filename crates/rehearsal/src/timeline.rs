@@ -166,6 +166,7 @@ impl Timeline {
             min_available,
             budgets: budgets(&stage, samples),
             group: rehearsal.group(),
+            routing: stage.status()?.routing,
             stranded: stage.status()?.stranded.filter(|_| outcome != Outcome::NeverFinishes),
             cause,
             next,

@@ -32,6 +32,7 @@ pub fn overview(report: &Report, started: Timestamp) -> Message {
         ("Style", safe(&report.style, NAME_BYTES)),
         ("Target", target(report)),
         ("Traffic to the new Pods", safe(traffic(report), TRAFFIC_BYTES)),
+        ("Routes", safe(if report.state.is_final() { "" } else { &report.routes }, TRAFFIC_BYTES)),
         ("Updating", safe(domain(report), NAME_BYTES)),
     ];
     let fields = fields.iter().filter(|(_, value)| !value.is_empty());

@@ -30,6 +30,8 @@ pub struct Report {
     pub style: String,
     /// The requests that reach the new Pods, such as `20%`.
     pub traffic: String,
+    /// The Services and routes that carry them.
+    pub routes: String,
     /// What is wrong with the traffic, the worst first.
     pub warnings: Vec<String>,
     /// The domain that is being updated, such as a zone.

@@ -242,6 +242,7 @@ mod tests {
     async fn a_block_by_services_or_routes_has_its_way_out() {
         for (reason, phase, command, edits) in [
             ("TrafficForbidden", "Healthy", "--set trafficRouting.enabled=true", false),
+            ("NotServed", "Progressing", r#"{"changeID":"upgrade-"#, false),
             ("TrafficTargetNotFound", "Healthy", "get service/web ingress/shop -n", true),
             ("CannotRoute", "Progressing", "get service/web ingress/shop -o yaml", false),
         ] {

@@ -88,6 +88,7 @@ pub(crate) fn header(view: &RolloutView, paint: Paint, room: usize, now: Timesta
         ("Versions", versions(&view.revisions).into()),
         ("Release", all.rollout_id.as_str().into()),
     ];
+    lines.extend(all.routing.iter().map(|it| ("Routes", it.as_str().into())));
     for budget in &view.budgets {
         lines.push(("Budget", describe_budget(budget).into()));
     }

@@ -71,6 +71,7 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
         step: stepping.then(|| (number, count(steps.iter()))),
         style: summary.style.unwrap_or_default().to_owned(),
         traffic: summary.traffic.map(|share| share.to_string()).unwrap_or_default(),
+        routes: summary.routing.join("; "),
         warnings: status.traffic_concerns().into_iter().map(|it| it.message).collect(),
         domain: summary.domain.unwrap_or_default(),
         percent: if stepping { percent(step.replicas, workload.replicas) } else { 100 },

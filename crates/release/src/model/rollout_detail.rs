@@ -22,6 +22,9 @@ pub struct RolloutDetail {
     /// The requests that reach the new Pods now, in the words of a step's `traffic`, with any remarks in brackets.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub traffic: Option<String>,
+    /// The objects and the provider of each entry of `trafficRoutings`, in words.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub routing: Vec<String>,
     /// Its `sluice.dev/group` and whose turn it is there, in words.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub group: Option<String>,

@@ -60,13 +60,15 @@ fn the_domain_is_shown_as_text_until_the_end() {
 fn the_traffic_is_shown_as_text_until_the_end() {
     let shown = |state| {
         let (style, traffic) = ("canary".into(), "header a=<!here>".into());
-        rendered(&Report { style, traffic, ..report(state, 0) }).remove(0)
+        rendered(&Report { style, traffic, routes: "service/web".into(), ..report(state, 0) })
+            .remove(0)
     };
     let running = shown(ReportState::Running);
     let (text, blocks) = (running["text"].to_string(), running["blocks"].to_string());
     assert!(text.contains("Traffic to the new Pods: header a=&lt;!here&gt;"), "{text}");
     assert!(blocks.contains("new Pods*\\nheader a=&lt;!here&gt;"), "{blocks}");
     assert!(blocks.contains("*Style*\\ncanary"), "{blocks}");
+    assert!(blocks.contains("*Routes*\\nservice/web"), "{blocks}");
     assert!(!shown(ReportState::Done).to_string().contains("Traffic"));
 }
 

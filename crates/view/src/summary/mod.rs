@@ -82,6 +82,8 @@ pub struct Summary {
     pub is_partial: bool,
     /// The requests that reach the new Pods, during a release with traffic routing.
     pub traffic: Option<Box<Share>>,
+    /// The objects and the provider of each entry of `trafficRoutings`.
+    pub routing: Vec<String>,
     /// The domain that is being updated, under `sluice.dev/update-by`.
     pub domain: Option<String>,
 
@@ -162,6 +164,7 @@ impl Summary {
             percent: 0,
             is_partial: false,
             traffic: None,
+            routing: Vec::new(),
             domain: None,
             version: String::new(),
             stable_revision: String::new(),

@@ -42,7 +42,9 @@ impl Summary {
         };
         let release = release.and_then(|it| BatchReleaseProgress::read(it).ok());
         it.warnings.extend(release.iter().flat_map(warning::of_release));
-        let routes = rollout.status.as_ref().is_some_and(|it| it.traffic.is_some());
+        let shared = rollout.status.iter().flat_map(|it| &it.shared_routing);
+        it.routing.extend(shared.flat_map(|it| it.notes.clone()));
+        let routes = rollout.status.as_ref().is_some_and(|it| it.traffic.is_some() || it.shared_routing.is_some());
         let traffic = traffic::awaited(&it.state, &status, routes);
         it.awaits_traffic = traffic.is_some();
         it.waits_for = traffic.unwrap_or_else(|| it.awaited());
@@ -88,6 +90,7 @@ impl Summary {
             step: canary.step.unwrap_or(0),
             step_state: StatusName::of(canary.state.as_ref()),
             traffic: Share::now(rollout, status).map(Box::new),
+            routing: traffic::routing(rollout),
             domain: status.domain.clone(),
             stable_revision: canary.stable_revision.unwrap_or_default(),
             canary_revision: canary.canary_revision.unwrap_or_default(),

@@ -16,10 +16,11 @@ fn answer(report: &Report) -> [(&'static str, String); 3] {
     [("Result", result(report)), ("Time", time(report)), ("Fewest ready", fewest(report))]
 }
 
-/// The order of turns, and the Pods that it ends without.
+/// The routes, the order of turns, and the Pods that it ends without.
 fn remarks(report: &Report) -> Vec<(&'static str, String)> {
     let turns = report.group.iter().map(|it| ("Turns", super::turns(&it.name, &it.members)));
-    turns.chain(report.stranded.clone().map(|it| ("Stranded", it))).collect()
+    let routes = report.routing.iter().map(|it| ("Routes", it.clone()));
+    routes.chain(turns).chain(report.stranded.clone().map(|it| ("Stranded", it))).collect()
 }
 
 fn title(report: &Report) -> String {

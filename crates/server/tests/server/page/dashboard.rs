@@ -146,6 +146,7 @@ async fn the_page_has_the_style_and_the_traffic() {
     for text in [
         "<dd>blue-green</dd>",
         "<dd>to the new Pods: 10% (unverified)</dd>",
+        "ingress/web (Ingress class nginx)</dd>",
         "UnknownIngressController",
         "2 Pods, traffic: 10%",
     ] {
