@@ -192,10 +192,10 @@ reasons! {
     /// are [warnings](../guides/traffic.md#what-is-refused-and-what-is-warned-of) in
     /// `status.trafficWarnings`.
     "Traffic" {
-        /// The operator may not read or change Services and routes. Set the chart value
-        /// `trafficRouting.enabled=true`, or apply the output of `sluice install --traffic-routing`.
+        /// The operator may not read or change Services and routes. The message names the [chart value or
+        /// flag](../install/helm.md#traffic-routing) that allows it.
         TrafficForbidden: BlocksUntilFixed;
-        /// The Service, HTTPRoute or Ingress does not exist, or Gateway API 1.0 or later is not installed.
+        /// A Service or route does not exist, or the CRD of its kind is missing or too old.
         /// Create it, or correct `trafficRoutings`. That field cannot change during a release, so abort
         /// first.
         TrafficTargetNotFound: Blocks;
@@ -207,13 +207,14 @@ reasons! {
         CannotRoute: BlocksUntilFixed;
         /// No Pod of the stable revision is ready, so the Service is unpinned and the other Pods get all
         /// requests. The pin returns with a third of the replicas. If the new version is the fix, jump to a
-        /// step without routing: `sluice approve NAME --step N`.
+        /// step without routing or with `traffic: 100%`: `sluice approve NAME --step N`.
         StableDown: Blocks;
         /// After a jump back or a third version, less than a third of the replicas is ready at the stable
         /// revision. A pin would overload those. Roll back, or jump to a step without routing. A step that
         /// updates every Pod by its size, as with one replica, reports this and goes on.
         TooFewStablePods: Blocks;
-        /// No updated Pod is ready, so the step's share goes to the stable Pods. It returns with a ready Pod.
+        /// No updated Pod is ready, so the step's share goes to the stable Pods. It returns with a ready Pod,
+        /// and a share of 100% with three quarters of the step's Pods.
         CanaryDown: Informs;
         /// Sluice is changing the Service or its routes.
         RoutingPending: Informs;
@@ -232,6 +233,9 @@ reasons! {
         /// The Service also selects another workload's Pods, which get no requests while it is pinned. Give
         /// each workload its own Service.
         SharedService: Informs;
+        /// A VirtualService routes to a subset with only some of the workload's Pods, and that subset's share goes
+        /// to all new Pods. If the Pods differ in role, give each role its own Service.
+        PartialSubset: Informs;
         /// A disruption budget counts old and new Pods together, so in a routed step a drain may evict every
         /// old one, or more than usual. In batches, allow fewer disruptions. In the canary style, set
         /// `maxUnavailable` to a number. In blue-green, add the old `pod-template-hash` to its selector
@@ -277,8 +281,12 @@ reasons! {
 
     /// [Its conditions](rollout.md#conditions) report these, and the message has the fix.
     "A Rollout's setup" {
-        /// The Rollout asks for an unsupported feature.
+        /// The Rollout asks for an unsupported feature, or an earlier version refused it and its rollback
+        /// [waits for an edit](../install/upgrade.md#rollouts-that-were-refused).
         NotServed: Informs;
+        /// An earlier version refused the Rollout. Its release
+        /// [waits for an edit or a rollback](../install/upgrade.md#rollouts-that-were-refused).
+        HeldAfterUpgrade: Informs;
         /// The steps, batches or routing cannot be followed.
         InvalidPlan: Informs;
         /// Another Rollout manages the workload.

@@ -221,9 +221,8 @@ impl From<Reason> for ReasonCode {
             EvictionRefused | CannotWriteStatefulSet | CannotWriteWorkload => Self::WriteRefused,
             OwnedByAnother | WorkloadTaken | ReleaseTaken | OtherManager => Self::OwnedByAnother,
             StatefulSetDeleted | WorkloadNotFound => Self::WorkloadDeleted,
-            InvalidStatefulSet | NotServed | InvalidPlan | UnsupportedWorkload => {
-                Self::InvalidManifest
-            }
+            InvalidStatefulSet | NotServed | HeldAfterUpgrade | InvalidPlan
+            | UnsupportedWorkload => Self::InvalidManifest,
             ProgressDeadlineExceeded | RolledBack => Self::NoProgress,
             _ => Self::Other,
         }

@@ -1,8 +1,7 @@
 //! Recovers the [`Details`] of a status that has none: an operator before 0.10.0 wrote it, or an older CRD
 //! has pruned them.
 //!
-//! This is the only code that parses Sluice's own messages. The phrases are those of 0.9.0, and stay when a
-//! message is reworded.
+//! The phrases are those of 0.9.0, and stay when a message is reworded.
 
 use engine::explain::{BatchDetails, Details, HeldBy, PodFault, StrandedDetails};
 

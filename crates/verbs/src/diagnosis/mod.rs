@@ -10,6 +10,7 @@ mod traffic;
 use engine::reason::Reason;
 use engine::remedy::Remedy;
 use resources::progress::RolloutProgress;
+use resources::rollout::engine::rollout::engine_rollout;
 use serde::Serialize;
 use serde_json::json;
 use view::Summary;
@@ -194,6 +195,15 @@ pub(crate) fn of_rollout(
         {
             let release = format!("batchrelease/{}", found.name);
             next.kubectl("see whose BatchRelease is in the way", &["describe", &release]);
+        }
+        RolloutState::Blocked(ref blocked)
+            if matches!(
+                blocked.known_reason(),
+                Some(Reason::NotServed | Reason::HeldAfterUpgrade)
+            ) && engine_rollout(&facts.rollout, None).not_served.is_none() =>
+        {
+            let edit = json!({"changeID": format!("upgrade-{}", all.generation)});
+            next.patch("let it go on after the upgrade", &rollout, &edit);
         }
         RolloutState::Blocked(..) | RolloutState::NoWorkload => {
             next.kubectl("correct the Rollout, if the mistake is there", &["edit", &rollout]);
