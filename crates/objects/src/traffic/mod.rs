@@ -8,13 +8,21 @@
 mod gateway;
 mod generated;
 mod ingress;
+mod istio;
 mod lookup;
 mod objects;
+mod original;
+mod owner;
+mod preview;
 mod problems;
 mod providers;
+mod reader;
+mod related;
 pub mod review;
 mod router;
+pub mod script;
 mod service;
+mod switch;
 #[cfg(test)]
 mod tests;
 
@@ -23,6 +31,9 @@ use serde_json::Value;
 
 pub use self::lookup::Lookup;
 pub use self::objects::{Objects, Part};
+pub use self::owner::Owner;
+pub use self::reader::{Read, Reader, select};
+pub use self::related::Listing;
 pub use self::router::{Change, Router, Write};
 pub use self::service::{PINNED, is_revision_label, with_pin_kept};
 
@@ -36,9 +47,21 @@ struct Share {
     rules: StepRules,
 }
 
+impl Share {
+    fn sends_requests(&self) -> bool {
+        self.weight.unwrap_or(0) > 0 || !self.rules.matches.is_empty()
+    }
+}
+
 /// The name of the Service or Ingress that Sluice creates beside the user's.
 fn canary_name(name: &str) -> String {
     format!("{name}{CANARY_SUFFIX}")
+}
+
+/// The canary's part of two weights. 0 and 100 are exact.
+fn rounded_percent(canary: u64, stable: u64) -> Option<u8> {
+    let nearest = (100 * canary + (stable + canary) / 2).checked_div(stable + canary)?;
+    u8::try_from(nearest.clamp(canary.min(1), 100 - stable.min(1))).ok()
 }
 
 /// The items of a list that may be absent.

@@ -14,18 +14,18 @@ impl Router<'_> {
         let mut named = Part::all(self.targets).filter(|(part, _)| !part.is_generated());
         if let Some((part, name)) = named.find(|(part, _)| self.get(*part).is_none()) {
             let limits = match part {
-                Part::HttpRoute => " (GRPCRoutes and routes in other namespaces are not served)",
+                Part::HttpRoute | Part::GrpcRoute => " (routes in other namespaces are not served)",
                 _ => "",
             };
             let message = format!(
                 "{} {name} does not exist; create it, or abort any release and correct \
                  trafficRoutings{limits}",
-                part.kind()
+                part.kind(self.targets)
             );
             return Some(TrafficProblem { reason: Reason::TrafficTargetNotFound, message });
         }
         let (part, why) = self.obstacle(steps)?;
-        let message = format!("{} {} {why}", part.kind(), part.name(self.targets)?);
+        let message = format!("{} {why}", self.title(part));
         Some(TrafficProblem { reason: Reason::CannotRoute, message })
     }
 
@@ -34,8 +34,13 @@ impl Router<'_> {
             return Some((Part::Service, why.to_owned()));
         }
         if self.is_taken(Part::CanaryService) {
-            return Some((Part::CanaryService, NAME_TAKEN.to_owned()));
+            return Some((
+                Part::CanaryService,
+                format!("{NAME_TAKEN}. If it is yours, name it in previewService"),
+            ));
         }
-        self.providers().find_map(|it| it.obstacle(self, steps))
+        self.preview_obstacle()
+            .or_else(|| self.switch_obstacle(steps))
+            .or_else(|| self.providers().find_map(|it| it.obstacle(self, steps)))
     }
 }

@@ -88,7 +88,7 @@ impl<'a> Reader<'a> {
                     }
                     Err(Unserved::Missing) => {}
                     Err(why) => {
-                        self.refusal = Some(why.message(named, &format!("{} {name}", named.kind)))
+                        self.refusal = Some(why.message(named, &format!("{} {name}", named.kind)));
                     }
                 }
             }

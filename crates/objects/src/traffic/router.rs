@@ -1,25 +1,25 @@
 //! The writes that make a Rollout's Services and routes say a routing, and what they say now.
 
-use engine::traffic::{Routing, Split, Targets};
-use resources::rollout::Rollout;
-use resources::rollout::traffic::{canary_labels, read, rules};
+use engine::traffic::{Routing, Split, Targets, TrafficProblem, TrafficStatus};
 use serde_json::Value;
 
-use super::providers::{PROVIDERS, Provider};
+use super::providers::{self, Provider};
+use super::script::{self, Scripts};
 use super::service::Selector;
-use super::{Objects, Part, Share, generated, service};
-use crate::kind::Kind;
+use super::{Objects, Owner, Part, Share, generated, preview, service};
 use crate::workload::difference;
 
-/// A Rollout and the objects that carry its traffic.
+/// A Rollout or TrafficRouting, and the objects that carry its traffic.
 #[derive(Clone, Copy)]
 pub struct Router<'a> {
     /// It owns what is created, and its steps have the matches.
-    pub rollout: &'a Rollout,
+    pub owner: Owner<'a>,
     /// The names of the user's objects.
     pub targets: &'a Targets,
     /// The objects as they were read.
     pub objects: &'a Objects,
+    /// The team's scripts, with their results. Restoring needs none.
+    pub scripts: &'a Scripts,
 }
 
 /// One request.
@@ -48,16 +48,25 @@ impl Router<'_> {
     /// The writes that lead to `routing`, in an order in which no route names a missing Service. What cannot be
     /// done is left out, and its requests stay with the stable Service.
     pub fn writes(&self, routing: &Routing) -> Vec<Write> {
-        let canary = self.canary_service(routing);
-        let share = routing.split.filter(|_| canary.is_some()).map(|split| self.share(split));
-        let stable = self.get(Part::Service);
-        let pinned = stable.map(|it| service::pinned(it, self.label(), routing.pin.as_deref()));
+        let has_services = self.targets.canary_service().is_some();
+        let canary = self.canary_service(routing).filter(|_| has_services);
+        let has_canary = if has_services { canary.is_some() } else { routing.canary.is_some() };
+        let possible = Routing { split: routing.split.filter(|_| has_canary), ..routing.clone() };
+        let share = possible.split.map(|split| self.share(split));
+        let pinned = match has_services {
+            true => self.stable_service(routing),
+            false => self.get(Part::Service).cloned(),
+        };
         let canary_first = canary.is_some();
-        let mut wanted = vec![(Part::CanaryService, canary), (Part::Service, pinned)];
+        let canary = canary.or_else(|| self.restored_preview());
+        let mut wanted = vec![(Part::canary(self.targets), canary), (Part::Service, pinned)];
         for (provider, part) in self.routes() {
             let with_share = share.as_ref().and_then(|it| provider.routed(self, part, it));
-            wanted.push((part, with_share.or_else(|| provider.restored(self, part))));
+            wanted.push((part, with_share.or_else(|| provider.prepared(self, part, &possible))));
         }
+        // What a provider has generated goes after the routes that name it.
+        wanted.sort_by_key(|(part, it)| matches!(part, Part::Generated(..)) && it.is_none());
+        script::custom::keep_copies(self, &mut wanted);
         if !canary_first {
             wanted.rotate_left(1);
         }
@@ -66,17 +75,32 @@ impl Router<'_> {
 
     /// What the objects say. Of routes that disagree, the one with the larger share counts.
     pub fn found(&self) -> Routing {
-        let splits = self.routes().filter_map(|(provider, part)| provider.found(self, part));
-        Routing {
-            pin: self.get(Part::Service).and_then(service::pin),
-            canary: self.live(Part::CanaryService).map(service::canary_pods),
-            split: splits.max_by_key(|it| (it.percent(), it.rules_of)),
+        if let Some(switched) = self.switched() {
+            return switched;
         }
+        let splits = self.routes().filter_map(|(provider, part)| provider.found(self, part));
+        let mut found = Routing {
+            pin: self.get(Part::Service).and_then(service::pin),
+            canary: self.live(Part::canary(self.targets)).map(service::canary_pods),
+            split: splits.max_by_key(|it| (it.percent(), it.rules_of)),
+        };
+        if self.targets.canary_service().is_none() {
+            // No Service tells, and only a script's author knows how it tells the Pods apart.
+            let recorded = self.owner.recorded(&self.targets.service).map(TrafficStatus::from);
+            found = Routing { split: found.split, ..recorded.unwrap_or_default().routing };
+        }
+        self.providers().for_each(|it| it.selected(self, &mut found));
+        found
     }
 
     /// What a proxy has yet to confirm.
     pub fn unconfirmed(&self) -> Option<String> {
         self.providers().find_map(|it| it.unconfirmed(self))
+    }
+
+    /// The warning that a proxy no longer reports on its route.
+    pub fn stale_status(&self) -> Option<TrafficProblem> {
+        self.providers().find_map(|it| it.stale_status(self))
     }
 
     /// False if a route is missing, or no proxy has accepted it.
@@ -86,20 +110,16 @@ impl Router<'_> {
     }
 
     pub(super) fn providers(&self) -> impl Iterator<Item = &'static dyn Provider> {
-        PROVIDERS.iter().copied().filter(|it| !it.objects(self.targets).is_empty())
+        providers::of(self.targets)
     }
 
     fn routes(&self) -> impl Iterator<Item = (&'static dyn Provider, Part)> {
-        PROVIDERS
-            .iter()
-            .flat_map(|&it| it.objects(self.targets).into_iter().map(move |part| (it, part)))
+        self.providers().flat_map(|it| it.parts(self).into_iter().map(move |part| (it, part)))
     }
 
     /// The label that tells the revisions of the workload's Pods apart.
     pub fn label(&self) -> &'static str {
-        let named = &self.rollout.spec.workload_ref;
-        let kind = Kind::of_version(&named.api_version, &named.kind);
-        service::revision_label(kind.unwrap_or(Kind::Deployment))
+        self.owner.label()
     }
 
     /// What the stable Service selects, apart from the revision.
@@ -109,8 +129,13 @@ impl Router<'_> {
 
     /// The same for the canary Service, which goes on serving if the stable one is deleted.
     pub fn canary_selector(&self) -> Option<Selector> {
-        let source = self.get(Part::Service).or_else(|| self.live(Part::CanaryService))?;
-        Some(service::canary_selector(source, &canary_labels(self.rollout)))
+        // Without a route, live requests never pass through the preview Service.
+        if let Some(preview) = self.get(Part::PreviewService).filter(|_| self.targets.has_routes())
+        {
+            return Some(service::selector(preview)).filter(|it| !it.is_empty());
+        }
+        let source = self.get(Part::Service).or_else(|| self.live(Part::canary(self.targets)))?;
+        Some(service::canary_selector(source, &self.owner.canary_labels()))
             .filter(|it| !it.is_empty())
     }
 
@@ -119,7 +144,10 @@ impl Router<'_> {
     }
 
     pub(super) fn ours(&self, part: Part) -> Option<&Value> {
-        self.get(part).filter(|it| generated::is_ours(it, self.rollout))
+        self.get(part).filter(|it| match part {
+            Part::PreviewService => preview::borrower(it).is_some_and(|it| it == self.owner.id()),
+            _ => generated::is_ours(it, self.owner),
+        })
     }
 
     /// Another controller's finalizer may keep what has been deleted.
@@ -134,9 +162,9 @@ impl Router<'_> {
 
     /// A spec that is refused has no rules, so providers see only those that they can express.
     pub(super) fn share(&self, split: Split) -> Share {
-        let step = split.rules_of.filter(|_| read(self.rollout).is_ok());
-        let rules = step.map(|step| rules(self.rollout, step)).unwrap_or_default();
-        Share { weight: split.weight, step, rules }
+        let rules = split.rules_of.and_then(|step| self.owner.rules(step));
+        let step = split.rules_of.filter(|_| rules.is_some());
+        Share { weight: split.weight, step, rules: rules.unwrap_or_default() }
     }
 
     fn canary_service(&self, routing: &Routing) -> Option<Value> {
@@ -144,16 +172,19 @@ impl Router<'_> {
         if self.providers().any(|it| it.names_canary(self)) {
             return None;
         }
+        if Part::canary(self.targets) == Part::PreviewService {
+            return self.borrowed_preview(pods);
+        }
         let existing = self.ours(Part::CanaryService);
         let Some(stable) = self.get(Part::Service).filter(|it| service::unusable(it).is_none())
         else {
             // It may be all that still serves.
             return existing.cloned();
         };
-        let patched = canary_labels(self.rollout);
+        let patched = self.owner.canary_labels();
         let mut canary = service::canary(stable, existing, self.label(), pods, &patched);
         generated::copy_metadata(&mut canary, stable, Part::Service);
-        generated::own(&mut canary, self.rollout, stable, "v1", "Service");
+        generated::own(&mut canary, self.owner, stable, "v1", "Service");
         Some(canary)
     }
 
@@ -173,6 +204,6 @@ impl Router<'_> {
             (Some(live), None) if live["metadata"]["deletionTimestamp"].is_null() => Change::Delete,
             (Some(_), _) => return None,
         };
-        Some(Write { part, name: part.name(self.targets)?, change })
+        Some(Write { part, name: self.name(part)?, change })
     }
 }

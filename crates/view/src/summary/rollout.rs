@@ -44,7 +44,10 @@ impl Summary {
         it.warnings.extend(release.iter().flat_map(warning::of_release));
         let shared = rollout.status.iter().flat_map(|it| &it.shared_routing);
         it.routing.extend(shared.flat_map(|it| it.notes.clone()));
-        let routes = rollout.status.as_ref().is_some_and(|it| it.traffic.is_some() || it.shared_routing.is_some());
+        let routes = rollout
+            .status
+            .as_ref()
+            .is_some_and(|it| it.traffic.is_some() || it.shared_routing.is_some());
         let traffic = traffic::awaited(&it.state, &status, routes);
         it.awaits_traffic = traffic.is_some();
         it.waits_for = traffic.unwrap_or_else(|| it.awaited());

@@ -36,7 +36,10 @@ pub(crate) struct LintArgs {
 pub(crate) fn run(flags: &LintArgs, out: &mut Out) -> CommandResult {
     let report = lint(&crate::input::read_all(&flags.filename, flags.recursive)?);
     let errors = report.remarks.iter().any(LocatedFinding::is_error);
-    if report.rollouts + report.checks == 0 && report.services.or(report.traffic_routings).is_none() && !errors {
+    if report.rollouts + report.checks == 0
+        && report.services.or(report.traffic_routings).is_none()
+        && !errors
+    {
         let others = counted(report.others, "object");
         return Err(Failure::Failed(format!(
             "nothing to check in {others}: no StatefulsetRollout or RolloutCheck, and no Rollout or BatchRelease of \

@@ -21,7 +21,8 @@ pub(super) fn edit(site: &mut Site) {
         let cart = json!([{"uri": {"prefix": "/cart/"}}]);
         match choice {
             0 => {
-                rules.insert(0, json!({"match": cart, "route": [{"destination": {"host": "web"}}]}))
+                rules
+                    .insert(0, json!({"match": cart, "route": [{"destination": {"host": "web"}}]}));
             }
             1 => rules[rule]["timeout"] = json!("42s"),
             2 if !is_last => drop(rules.remove(rule)),

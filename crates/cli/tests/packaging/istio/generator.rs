@@ -193,7 +193,8 @@ impl Generator<'_> {
                 rules.push(("all", json!({"host": host, "trafficPolicy": self.policy()})));
             }
             2 => {
-                rules.push(("limits", json!({"host": self.host(), "trafficPolicy": self.policy()})))
+                rules
+                    .push(("limits", json!({"host": self.host(), "trafficPolicy": self.policy()})));
             }
             _ => spec["trafficPolicy"] = self.policy(),
         }

@@ -13,14 +13,14 @@ fn with_second(change: impl FnOnce(&mut Network)) -> World {
     let (first, mut second) = (network(&mut world).clone(), network(&mut world).clone());
     change(&mut second);
     world.network = Some(Network::of_entries(vec![first, second]));
-    let entries = &mut world.rollout.traffic.as_mut().unwrap().entries;
+    let entries = &mut world.rollout.traffic.as_mut().expect("a routed spec").entries;
     entries.push(Targets { service: "admin".to_owned(), ..entries[0].clone() });
-    world.status.traffic.as_mut().unwrap().entries.clone_from(entries);
+    world.status.traffic.as_mut().expect("a routed status").entries.clone_from(entries);
     world
 }
 
 fn next_routing(world: &World) -> Routing {
-    decide(world, now()).status.traffic.unwrap().routing
+    decide(world, now()).status.traffic.expect("a routed status").routing
 }
 
 #[test]

@@ -101,8 +101,9 @@ impl Doubt<'_> {
     /// The refusal, if it is certain.
     pub(super) fn refusal(&self, target: &IngressTarget) -> Option<String> {
         let (warning, class) = (self.warning(target)?, &target.class_type);
-        matches!(self, Self::Ignored(_))
-            .then(|| format!("{warning}, or set ingress.classType: {class} if it reads them after all"))
+        matches!(self, Self::Ignored(_)).then(|| {
+            format!("{warning}, or set ingress.classType: {class} if it reads them after all")
+        })
     }
 
     pub(super) fn warning(&self, target: &IngressTarget) -> Option<String> {

@@ -65,7 +65,10 @@ impl Review {
         }
         router.providers().for_each(|it| it.review(router, around, &mut review));
         review.warn(Reason::SharedService, pods::shared(router, around));
-        review.warn(Reason::SharedBudget, router.owner.rollout().and_then(|it| budget::shared(it, steps, around)));
+        review.warn(
+            Reason::SharedBudget,
+            router.owner.rollout().and_then(|it| budget::shared(it, steps, around)),
+        );
         review
     }
 

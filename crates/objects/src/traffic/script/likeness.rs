@@ -29,7 +29,7 @@ impl Leaves {
                 all.iter().for_each(|it| self.add(path, it));
             }
             Value::Object(all) => {
-                all.iter().for_each(|(key, it)| self.add(&format!("{path}.{key}"), it))
+                all.iter().for_each(|(key, it)| self.add(&format!("{path}.{key}"), it));
             }
             Value::String(_) => self.strings.extend([format!("{path}={value}")]),
             _ => self.others.extend([format!("{path}={value}")]),

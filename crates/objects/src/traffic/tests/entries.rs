@@ -67,7 +67,7 @@ impl Namespace {
                 match write.change {
                     Change::Create(new) => self.objects.push(new),
                     Change::Patch(patch) => {
-                        json_patch::merge(&mut self.objects[at.unwrap()], &patch)
+                        json_patch::merge(&mut self.objects[at.unwrap()], &patch);
                     }
                     Change::Delete => drop(self.objects.remove(at.unwrap())),
                 }

@@ -61,7 +61,7 @@ impl Shop {
     pub(super) async fn open(proxy: Proxy, kind: Kind, strategy: &Value) -> Self {
         let stage = Stage::set().await;
         let post = async |path: &str, object: &Value| {
-            drop(stage.send("POST", path, object).await.unwrap())
+            drop(stage.send("POST", path, object).await.unwrap());
         };
         let (mut objects, entries) = proxy.routes(APPS);
         let kinds =
