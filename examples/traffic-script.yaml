@@ -8,6 +8,7 @@ metadata:
 data:
   lua.traffic.routing.HTTPProxy.projectcontour.io: |
     assert(not obj.matches, "this script has only weights")
+    assert(obj.canaryService ~= obj.stableService, "this script needs a canary Service")
     for _, route in ipairs(obj.data.spec.routes) do
       for _, stable in ipairs(route.services or {}) do
         if stable.name == obj.stableService then

@@ -19,7 +19,7 @@ fn the_example_is_linted_planned_and_rehearsed_as_the_guide_shows() {
 #[test]
 fn the_limits_hold_and_name_the_line() {
     let example = std::fs::read_to_string(EXAMPLE).unwrap();
-    let slow = "at line 13: it needs over 1 s of CPU";
+    let slow = "at line 14: it needs over 1 s of CPU";
     let lint = |line: &str, says: &str| {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(&file, example.replace("return obj.data", line)).unwrap();
@@ -34,10 +34,10 @@ fn the_limits_hold_and_name_the_line() {
             ("string.find(('a'):rep(999), ('a*'):rep(20) .. 'b')", slow),
             (
                 "t = {} while true do t[#t + 1] = ('x'):rep(999):rep(999) .. #t end",
-                "at line 13: it needs over 32 MiB",
+                "at line 14: it needs over 32 MiB",
             ),
             ("string.find(('a'):rep(1e6), ('a?'):rep(1e6))", "it crashes the interpreter"),
-            ("return {os.getenv('PATH')}", "at line 13: attempt to index global 'os'"),
+            ("return {os.getenv('PATH')}", "at line 14: attempt to index global 'os'"),
         ] {
             scope.spawn(move || lint(line, says));
         }

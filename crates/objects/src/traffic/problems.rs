@@ -17,9 +17,10 @@ impl Router<'_> {
                 Part::HttpRoute | Part::GrpcRoute => " (routes in other namespaces are not served)",
                 _ => "",
             };
+            let field = self.owner.rollout().map_or("objectRef", |_| "trafficRoutings");
             let message = format!(
                 "{} {name} does not exist; create it, or abort any release and correct \
-                 trafficRoutings{limits}",
+                 {field}{limits}",
                 part.kind(self.targets)
             );
             return Some(TrafficProblem { reason: Reason::TrafficTargetNotFound, message });

@@ -3,6 +3,7 @@
 use jiff::Timestamp;
 
 use super::{Member, NewPods, Service, ServiceRoute, World};
+use crate::reason::Reason;
 use crate::traffic::{CanaryPods, Routes, Split, TrafficProblem};
 
 pub(super) struct Route<'a> {
@@ -95,7 +96,10 @@ impl<'a> Route<'a> {
         };
         let mut notes = Vec::new();
         let target = self.rollout.filter(|_| self.selects_revision());
-        if let Some(split) = self.routes.routing().split.filter(|_| !self.needs_write()) {
+        let is_missing =
+            self.problem().is_some_and(|it| it.reason == Reason::TrafficTargetNotFound);
+        let is_written = !self.needs_write() && !is_missing;
+        if let Some(split) = self.routes.routing().split.filter(|_| is_written) {
             let which = split.weight.map_or("matching".to_owned(), |it| format!("{it}% of the"));
             let pods = target.map_or("its ordinary Pods".to_owned(), |it| {
                 let also = match backends.get(it) {

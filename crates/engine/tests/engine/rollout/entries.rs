@@ -42,6 +42,20 @@ fn no_service_is_left_without_pods() {
 }
 
 #[test]
+fn a_deleted_workload_loses_its_pin_with_its_last_pod() {
+    let mut world = shared(1, 5);
+    world.workload = None;
+    assert_eq!(next_routing(&world).pin.as_deref(), Some("v1"));
+    let seen = network(&mut world);
+    (seen.stable_pods, seen.canary_pods) = Default::default();
+    for second in 0..30 {
+        world.status = decide(&world, now() + jiff::SignedDuration::from_secs(second)).status;
+        network(&mut world).found = world.status.traffic.clone().unwrap_or_default().routing;
+    }
+    assert_eq!(network(&mut world).found, Routing::default());
+}
+
+#[test]
 fn a_deleted_service_does_not_unpin_the_others() {
     let world = with_second(|it| (it.stable_pods, it.found.pin) = Default::default());
     assert_eq!(next_routing(&world).pin.as_deref(), Some("v1"));

@@ -7,6 +7,7 @@ use crate::front::rollout::{
     Action, ConditionKind, Phase, Priority, Reconcile, SharedState, Stage,
 };
 use crate::reason::Reason;
+use crate::traffic::Network;
 
 /// Takes requests off a side that has no ready Pod, or is going to have none.
 pub(crate) fn protect(cx: &mut Reconcile<'_>) {
@@ -36,7 +37,7 @@ pub(crate) fn propose(cx: &mut Reconcile<'_>) {
         return;
     }
     let idle = matches!(cx.status.phase, Some(Phase::Initial | Phase::Healthy | Phase::Disabled));
-    if idle && cx.managed_workload().is_none_or(|it| !it.marked) {
+    if (idle && cx.managed_workload().is_none_or(|it| !it.marked)) || is_workload_gone(cx) {
         ending::restore(cx);
     }
     step::limit(cx);
@@ -47,6 +48,14 @@ pub(crate) fn propose(cx: &mut Reconcile<'_>) {
         let priority = if is_new { Priority::NewRouting } else { Priority::RoutingRepair };
         cx.propose(priority, Action::Route(traffic.entries, traffic.routing));
     }
+}
+
+/// Whether the workload is deleted with all its Pods. A pin would keep requests from one that is created again.
+fn is_workload_gone(cx: &Reconcile<'_>) -> bool {
+    let is_empty = |it: &Network| {
+        !it.blind && it.stable_pods.is_empty() && it.canary_pods.is_empty() && it.other_pods == 0
+    };
+    cx.workload().is_none() && cx.world.network.as_ref().is_some_and(|it| it.each().all(is_empty))
 }
 
 /// What a user must fix before traffic can be routed or restored.
