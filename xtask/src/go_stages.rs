@@ -19,7 +19,7 @@ pub(crate) fn own_tests(run: &Run) -> anyhow::Result<()> {
     // Use the gofmt of the module's toolchain.
     let root = captured(&go(&["env", "GOROOT"]))?.check()?;
     let mut gofmt = Command::new(Path::new(root.trim()).join("bin/gofmt"));
-    gofmt.args(["-l", "."]).current_dir(workspace::root().join(FOLDER));
+    gofmt.args(["-l", ".", "../istio"]).current_dir(workspace::root().join(FOLDER));
     let unformatted = captured(&gofmt)?.check()?;
     ensure!(unformatted.trim().is_empty(), "not formatted (gofmt -l in {FOLDER}):\n{unformatted}");
     captured(go(&["vet", "-mod=readonly"]).args(LIGHT))?.check()?;
