@@ -2,28 +2,28 @@
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: shop
+  name: orders
 spec:
   replicas: 10
   selector:
     matchLabels:
-      app: shop
+      app: orders
   template:
     metadata:
       labels:
-        app: shop
+        app: orders
     spec:
       containers:
-      - name: shop
-        image: registry.example.com/shop:v1
+      - name: orders
+        image: registry.example.com/orders:v1
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  name: shop
+  name: orders
 spec:
   selector:
-    app: shop
+    app: orders
   ports:
   - port: 80
     targetPort: 8080
@@ -31,24 +31,24 @@ spec:
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata:
-  name: shop
+  name: orders
 spec:
   parentRefs:
   - name: public
   hostnames:
-  - shop.example.com
+  - orders.example.com
   rules:
   - backendRefs:
-    - name: shop
+    - name: orders
       port: 80
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  name: shop-grpc
+  name: orders-grpc
 spec:
   selector:
-    app: shop
+    app: orders
   ports:
   - port: 9090
     appProtocol: kubernetes.io/h2c
@@ -56,35 +56,35 @@ spec:
 apiVersion: gateway.networking.k8s.io/v1
 kind: GRPCRoute
 metadata:
-  name: shop
+  name: orders
 spec:
   parentRefs:
   - name: public
   hostnames:
-  - grpc.shop.example.com
+  - grpc.orders.example.com
   rules:
   - backendRefs:
-    - name: shop-grpc
+    - name: orders-grpc
       port: 9090
 ---
 apiVersion: rollouts.kruise.io/v1beta1
 kind: Rollout
 metadata:
-  name: shop
+  name: orders
 spec:
   workloadRef:
     apiVersion: apps/v1
     kind: Deployment
-    name: shop
+    name: orders
   strategy:
     canary:
       trafficRoutings:
-      - service: shop
+      - service: orders
         gateway:
-          httpRouteName: shop
-      - service: shop-grpc
+          httpRouteName: orders
+      - service: orders-grpc
         gateway:
-          grpcRouteName: shop
+          grpcRouteName: orders
       steps:
       - replicas: 1
         matches:

@@ -2,28 +2,28 @@
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: shop
+  name: catalog
 spec:
   replicas: 10
   selector:
     matchLabels:
-      app: shop
+      app: catalog
   template:
     metadata:
       labels:
-        app: shop
+        app: catalog
     spec:
       containers:
-      - name: shop
-        image: registry.example.com/shop:v1
+      - name: catalog
+        image: registry.example.com/catalog:v1
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  name: shop
+  name: catalog
 spec:
   selector:
-    app: shop
+    app: catalog
   ports:
   - name: http
     port: 80
@@ -32,23 +32,23 @@ spec:
 apiVersion: networking.istio.io/v1
 kind: VirtualService
 metadata:
-  name: shop
+  name: catalog
 spec:
   hosts:
-  - shop
+  - catalog
   http:
   - timeout: 5s
     route:
     - destination:
-        host: shop
+        host: catalog
 ---
 # Sluice finds it by its host, and gives the new Pods the same policy.
 apiVersion: networking.istio.io/v1
 kind: DestinationRule
 metadata:
-  name: shop
+  name: catalog
 spec:
-  host: shop
+  host: catalog
   trafficPolicy:
     tls:
       mode: ISTIO_MUTUAL
@@ -56,21 +56,21 @@ spec:
 apiVersion: rollouts.kruise.io/v1beta1
 kind: Rollout
 metadata:
-  name: shop
+  name: catalog
 spec:
   workloadRef:
     apiVersion: apps/v1
     kind: Deployment
-    name: shop
+    name: catalog
   strategy:
     canary:
       trafficRoutings:
-      - service: shop
+      - service: catalog
         gracePeriodSeconds: 15
         customNetworkRefs:
         - apiVersion: networking.istio.io/v1
           kind: VirtualService
-          name: shop
+          name: catalog
       steps:
       - replicas: 1
         matches:

@@ -5,10 +5,10 @@ metadata:
   name: testers
 spec:
   objectRef:
-  - service: shop
-    gateway: {httpRouteName: shop}
+  - service: portal
+    gateway: {httpRouteName: portal}
   - service: cart
-    gateway: {httpRouteName: shop}
+    gateway: {httpRouteName: portal}
   strategy:
     matches:
     - headers:
@@ -17,7 +17,7 @@ spec:
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata:
-  name: shop
+  name: portal
 spec:
   parentRefs:
   - name: public
@@ -27,39 +27,39 @@ spec:
     backendRefs:
     - {name: cart, port: 80}
   - backendRefs:
-    - {name: shop, port: 80}
+    - {name: portal, port: 80}
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: shop
+  name: portal
 spec:
   replicas: 4
   selector:
-    matchLabels: {app: shop}
+    matchLabels: {app: portal}
   template:
     metadata:
-      labels: {app: shop, track: stable}
+      labels: {app: portal, track: stable}
     spec:
       containers:
-      - name: shop
-        image: registry.example.com/shop:v1
+      - name: portal
+        image: registry.example.com/portal:v1
 ---
 apiVersion: v1
 kind: Service
 metadata:
-  name: shop
+  name: portal
 spec:
-  selector: {app: shop, track: stable}
+  selector: {app: portal, track: stable}
   ports:
   - {port: 80, targetPort: 8080}
 ---
 apiVersion: rollouts.kruise.io/v1beta1
 kind: Rollout
 metadata:
-  name: shop
+  name: portal
 spec:
-  workloadRef: {apiVersion: apps/v1, kind: Deployment, name: shop}
+  workloadRef: {apiVersion: apps/v1, kind: Deployment, name: portal}
   strategy:
     canary:
       trafficRoutingRef: testers

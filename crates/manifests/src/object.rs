@@ -2,6 +2,7 @@
 
 use engine::traffic::Targets;
 use objects::cached::CachedBudget;
+use objects::traffic::script::{CONFIG_MAP, NAMESPACE};
 use objects::{Front, Kind};
 use resources::checks;
 use resources::rollout::traffic::kinds::{KindName, NetworkKind};
@@ -117,4 +118,11 @@ pub fn is_routing(object: &Value, entries: &[Targets]) -> bool {
     let mut named = entries.iter().flat_map(|it| &it.references).map(KindName::from);
     named.any(|it| it.is(field("apiVersion"), field("kind")))
         || NetworkKind::all().any(|it| it.is(field("apiVersion"), field("kind")))
+}
+
+/// Whether it is the ConfigMap with the scripts. A manifest may leave its namespace to the tool that applies it.
+pub fn has_scripts(object: &Value) -> bool {
+    object["kind"] == "ConfigMap"
+        && object["metadata"]["name"] == CONFIG_MAP
+        && own_namespace(object).is_none_or(|it| it == NAMESPACE)
 }

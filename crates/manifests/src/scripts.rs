@@ -2,23 +2,16 @@
 
 use engine::traffic::Split;
 use objects::traffic::Router;
-use objects::traffic::script::{CONFIG_MAP, Effect, NAMESPACE, Run, Scripts, Sources, config_map};
+use objects::traffic::script::{Effect, NAMESPACE, Run, Scripts, Sources, config_map};
 use resources::Finding;
 use serde_json::Value;
 
-use crate::object::own_namespace;
+use crate::object::{has_scripts, own_namespace};
 use crate::set::ManifestSet;
-
-/// Whether it is the ConfigMap with the scripts. A manifest may leave its namespace to the tool that applies it.
-pub fn is_config_map(object: &Value) -> bool {
-    object["kind"] == "ConfigMap"
-        && object["metadata"]["name"] == CONFIG_MAP
-        && own_namespace(object).is_none_or(|it| it == NAMESPACE)
-}
 
 /// Without a namespace, the ConfigMap usually lands in that of the application.
 pub(crate) fn misplaced(object: &Value) -> Option<Finding> {
-    (is_config_map(object) && own_namespace(object).is_none()).then(|| {
+    (has_scripts(object) && own_namespace(object).is_none()).then(|| {
         let words = format!(
             "has no namespace, but scripts are read only in {NAMESPACE}; add `namespace: {NAMESPACE}`"
         );
@@ -28,7 +21,7 @@ pub(crate) fn misplaced(object: &Value) -> Option<Finding> {
 
 /// The scripts in the files, before any has run.
 pub fn of_files(set: &ManifestSet) -> Scripts {
-    let found = set.manifests().rfind(|it| is_config_map(&it.object));
+    let found = set.manifests().rfind(|it| has_scripts(&it.object));
     let sources = found.map_or(Sources::Unknown, |it| Sources::Known(it.object["data"].clone()));
     Scripts { sources, results: Vec::new() }
 }

@@ -9,10 +9,9 @@ use crate::fields;
 use crate::file::ManifestFile;
 use crate::manifest::Manifest;
 use crate::object::{
-    as_budget, covers, is_check, is_routing, is_traffic_routing, namespace, own_namespace,
-    routing_entries, shared_name, stored, workload_kind, workload_spec,
+    as_budget, covers, has_scripts, is_check, is_routing, is_traffic_routing, namespace,
+    own_namespace, routing_entries, shared_name, stored, workload_kind, workload_spec,
 };
-use crate::scripts::is_config_map;
 
 /// The files of one command.
 #[derive(Clone, Debug, Default)]
@@ -40,7 +39,7 @@ impl ManifestSet {
         for Manifest { object, .. } in self.manifests_mut() {
             if object["metadata"].is_object()
                 && own_namespace(object).is_none()
-                && !is_config_map(object)
+                && !has_scripts(object)
             {
                 object["metadata"]["namespace"] = namespace.into();
             }
@@ -51,7 +50,7 @@ impl ManifestSet {
     /// With every object [as a cluster would store it](Manifest::applied).
     pub fn applied(mut self, namespace: &str) -> Self {
         for it in self.manifests_mut() {
-            *it = it.applied(if is_config_map(&it.object) { script::NAMESPACE } else { namespace });
+            *it = it.applied(if has_scripts(&it.object) { script::NAMESPACE } else { namespace });
         }
         self
     }

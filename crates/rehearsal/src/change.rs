@@ -13,10 +13,10 @@ use simcluster::object::{self, CONTROLLER_REVISIONS, PODS, REPLICASETS};
 use view::workload::replicas;
 
 use crate::files::{as_workload, collection_of, path_of, text};
-use crate::harness::send;
+use crate::harness::{message, send};
 use crate::record::Recorder;
 use crate::report::{Release, Time};
-use crate::stage::{Stage, has_code, message, remove_check};
+use crate::stage::{Stage, has_code, remove_check};
 use crate::{Error, Rehearsal};
 
 /// What was changed.

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use manifests::object::{front, is_budget, selects, workload_kind};
-use manifests::scripts::is_config_map;
+use manifests::object::{front, has_scripts, is_budget, selects, workload_kind};
 use manifests::{Manifest, ManifestSet};
 use objects::{Front, Kind};
 use resources::rollout::traffic::kinds::NetworkKind;
@@ -93,7 +92,7 @@ impl Files {
             // A live budget may be changed so that it no longer selects the Pods.
             let is_budget = is_budget(object) && (live.is_some() || covers(manifest));
             let shares_budget = || near().any(|it| selects(&it.object, object) && covers(it));
-            if (is_near && (is_budget || is_route)) || is_config_map(object) {
+            if (is_near && (is_budget || is_route)) || has_scripts(object) {
                 files.companions.push(manifest.clone());
             } else if is_near && live.is_none() && shares_budget() {
                 files.neighbours.push(manifest.with(as_workload(object)));

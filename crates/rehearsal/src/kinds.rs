@@ -1,6 +1,7 @@
 //! Makes the embedded cluster serve the kinds that a rehearsal routes through.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use kube::Client;
 use manifests::object::{is_routing, routing_entries};
@@ -9,8 +10,7 @@ use resources::rollout::traffic::kinds::{HTTP_ROUTE, KindName, VIRTUAL_SERVICE, 
 use serde_json::{Value, json};
 
 use crate::files::{collection, plural, text};
-use crate::harness::{send, wait_for};
-use crate::stage::{REST, message};
+use crate::harness::{message, send, wait_for};
 use crate::{Error, Rehearsal};
 
 const DEFINITIONS: &str = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions";
@@ -99,5 +99,7 @@ async fn install(
     send(client, "POST", DEFINITIONS, &crd).await.map_err(|error| failed(&message(&error)))?;
     let path = collection(api_version, kind, "default");
     let is_served = || async { send(client, "GET", &path, &Value::Null).await.is_ok() };
-    wait_for(REST.unsigned_abs(), is_served).await.map_err(|_| failed("its CRD is not established"))
+    wait_for(Duration::from_secs(60), is_served)
+        .await
+        .map_err(|_| failed("its CRD is not established"))
 }

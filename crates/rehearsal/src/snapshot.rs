@@ -5,8 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::traffic::Targets;
 use jiff::Timestamp;
-use manifests::object::{routing_entries, selects, shared_name, workload_kind};
-use manifests::scripts::is_config_map;
+use manifests::object::{has_scripts, routing_entries, selects, shared_name, workload_kind};
 use objects::kind::RevisionSource;
 use objects::traffic::{Lookup, Part, Read, Reader, script};
 use objects::{Front, Kind};
@@ -62,7 +61,7 @@ impl Snapshot {
         let routed = Vec::from_iter(routed).into_iter().chain(&shared);
         for targets in Vec::from_iter(routed.flat_map(routing_entries)) {
             copy.routing(&targets).await?;
-            if !applied.iter().copied().any(is_config_map) {
+            if !applied.iter().copied().any(has_scripts) {
                 copy.scripts(&targets).await?;
             }
         }

@@ -7,8 +7,8 @@ use cluster::Leadership;
 use controller::ControllerSettings;
 use jiff::{SignedDuration, Timestamp};
 use kube::Client;
+use manifests::object::has_scripts;
 use manifests::object::workload_kind;
-use manifests::scripts::is_config_map;
 use objects::Front;
 use objects::traffic::script;
 use resources::checks::CHECK_ANNOTATION;
@@ -20,7 +20,7 @@ use simcluster::object::{self, Collection, Object, PODS};
 use simcluster::server::Server;
 use tokio::sync::watch;
 
-use crate::harness::{EPOCH, Harness, Operator, send, wait_for};
+use crate::harness::{EPOCH, Harness, Operator, message, send, wait_for};
 use crate::pods::{self, Fates};
 use crate::record::Recorder;
 use crate::report::Time;
@@ -77,8 +77,7 @@ impl<'a> Stage<'a> {
         .await;
         let client = harness.client();
         let companions = members.iter().flat_map(|it| &it.files.companions).map(|it| &it.object);
-        let has_scripts =
-            companions.chain(live.iter().flat_map(|it| &it.objects)).any(is_config_map);
+        let has_scripts = companions.chain(live.iter().flat_map(|it| &it.objects)).any(has_scripts);
         for name in
             [subject.namespace.as_str()].into_iter().chain(has_scripts.then_some(script::NAMESPACE))
         {
@@ -308,12 +307,4 @@ pub(crate) fn remove_check(object: &mut Value) {
 
 pub(crate) fn has_code(error: &kube::Error, code: u16) -> bool {
     matches!(error, kube::Error::Api(status) if status.code == code)
-}
-
-/// The API server's own words.
-pub(crate) fn message(error: &kube::Error) -> String {
-    match error {
-        kube::Error::Api(status) => status.message.clone(),
-        other => other.to_string(),
-    }
 }

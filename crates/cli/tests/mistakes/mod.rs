@@ -20,7 +20,7 @@ fn check(command: &str, manifests: &str, code: i32, says: &str) -> String {
 #[test]
 fn lint_and_plan_say_what_would_block_a_release() {
     let taken =
-        format!("{ISTIO}---\napiVersion: v1\nkind: Service\nmetadata: {{name: shop-canary}}\n");
+        format!("{ISTIO}---\napiVersion: v1\nkind: Service\nmetadata: {{name: catalog-canary}}\n");
     for command in ["lint", "plan"] {
         check(command, &taken, 0, "would be blocked");
         assert!(!check(command, ISTIO, 0, "").contains("blocked"));
@@ -37,8 +37,8 @@ fn a_near_miss_names_what_was_meant() {
     check("lint", &name, 0, "but \"billing-preview\" is");
     let host = ISTIO
         .replace("\nmetadata:", "\nmetadata:\n  namespace: test")
-        .replace("    host: shop", "    host: shop.prod.svc.cluster.local");
-    check("lint", &host, 0, "it has shop.prod.svc.cluster.local");
+        .replace("    host: catalog", "    host: catalog.prod.svc.cluster.local");
+    check("lint", &host, 0, "it has catalog.prod.svc.cluster.local");
 }
 
 #[test]

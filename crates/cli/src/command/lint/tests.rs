@@ -213,7 +213,7 @@ spec:
 fn a_traffic_routing_is_checked_against_its_routes_and_rollouts() {
     let example = include_str!("../../../../../examples/traffic-shared.yaml");
     check(example, &["2 rollouts and 1 TrafficRouting checked: 0 errors, 0 warnings"]);
-    let own = "trafficRoutings: [{service: cart, gateway: {httpRouteName: shop}}]";
+    let own = "trafficRoutings: [{service: cart, gateway: {httpRouteName: portal}}]";
     for (right, wrong, says) in [
         ("Ref: testers", "Ref: tester", "TrafficRouting \"tester\" is not in the files"),
         ("{name: cart, port", "{name: basket, port", "spec.objectRef[1]: HTTPRoute shop"),
