@@ -13,7 +13,7 @@ use cluster::Error;
 use jiff::{SignedDuration, Timestamp};
 
 /// With half of all requests failing, pauses that double from the start would take most of a rollout's time.
-const QUICK_RETRIES: u32 = 4;
+const QUICK_RETRIES: u32 = 6;
 
 /// An action, as far as its backoff is concerned.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -285,7 +285,7 @@ mod tests {
     }
 
     fn check_pauses(mut fail: impl FnMut() -> Timestamp) {
-        for most in [250, 250, 250, 250, 1000, 2000, 4000, 8000] {
+        for most in [250, 250, 250, 250, 250, 250, 1000, 2000, 4000, 8000] {
             let pause = fail().as_millisecond();
             assert!(most / 2 < pause && pause <= most, "{pause} of {most} ms");
         }
