@@ -10,6 +10,7 @@ pub(crate) mod nodes;
 pub(crate) mod rollout_checks;
 pub(crate) mod traffic_routings;
 pub mod written;
+mod owner;
 pub mod pending;
 pub mod placement;
 pub mod readings;
@@ -417,31 +418,6 @@ impl Stores {
         let named =
             self.subjects_for_workload(workload).filter(|subject| subject.front == T::FRONT);
         named.filter_map(|subject| table.get(&subject.key))
-    }
-
-    /// Whether the Rollout that wrote this BatchRelease is paused.
-    pub(crate) fn is_paused_by_rollout(&self, release: &Resource<BatchRelease>) -> bool {
-        self.owner_of(release).is_some_and(|rollout| rollout.spec.strategy.paused == Some(true))
-    }
-
-    /// The Rollout that owns this BatchRelease.
-    pub(crate) fn owner_of(&self, release: &Resource<BatchRelease>) -> Option<&Rollout> {
-        self.cached_owner_of(release)?.object.as_deref().ok()
-    }
-
-    /// The status of that Rollout, including a write that its watch has not shown yet.
-    pub(crate) fn status_of_owner(
-        &self,
-        release: &Resource<BatchRelease>,
-    ) -> Option<&resources::rollout::RolloutStatus> {
-        let written = self.written.rollouts.newer_than(&self.cached_owner_of(release)?.meta);
-        written.map(|it| &it.status).or(self.owner_of(release)?.status.as_ref())
-    }
-
-    fn cached_owner_of(&self, release: &Resource<BatchRelease>) -> Option<&Resource<Rollout>> {
-        let owner = release.meta.owner.as_ref()?;
-        let key = Key::new(release.meta.namespace.as_str(), owner.name.as_str());
-        self.rollouts.get(&key).filter(|rollout| rollout.meta.uid == owner.uid)
     }
 
     /// Adds a subject to the workload index.

@@ -49,7 +49,7 @@ pub struct Observed {
     pub release: Arc<BatchRelease>,
     /// The cached metadata, used to detect a change while an action runs.
     pub meta: Meta,
-    /// Whether the Rollout that wrote it is paused.
+    /// Whether the Rollout that wrote it is paused, or has just jumped back.
     pub paused_by_rollout: bool,
     /// Whether the gate `MinReadySecondsStrategy` applies: it is on, and a Rollout owns the release.
     pub min_ready_gate: bool,
@@ -175,8 +175,11 @@ pub fn observe(
         history,
         aborted: seen.meta.owner.is_some()
             && live.as_ref().is_some_and(|live| hand_back::is_aborted(&live.object)),
-        cancelled: stage(&stores, seen) == Some(Reason::Cancelling),
-        awaited: matches!(stage(&stores, seen), Some(Reason::Cancelling | Reason::Finalising)),
+        cancelled: stores.stage_of_owner(seen) == Some(Reason::Cancelling),
+        awaited: matches!(
+            stores.stage_of_owner(seen),
+            Some(Reason::Cancelling | Reason::Finalising)
+        ),
         routed: stores.status_of_owner(seen).is_some_and(RolloutStatus::has_canary_service),
         canary_serves: stores
             .status_of_owner(seen)
@@ -249,12 +252,6 @@ fn find<'a>(
     Some(Found { live, body, pods: snapshot.pods, engine_pods })
 }
 
-/// How far the owning Rollout's release is.
-fn stage(stores: &Stores, release: &Resource<BatchRelease>) -> Option<Reason> {
-    let status = stores.status_of_owner(release).filter(|status| status.phase == "Progressing")?;
-    Reason::of(&status.conditions.iter().find(|it| it.type_ == "Progressing")?.reason)
-}
-
 /// The stable revision according to the Rollout, as the Pods are labelled with it. Under OnDelete, or
 /// after all Pods were updated, the workload alone cannot tell it from a superseded one.
 fn stable_of_rollout(
@@ -319,6 +316,15 @@ pub fn progress_deadline(
 }
 
 impl Observed {
+    /// Whether the workload has been scaled since. Every size of the decision is then wrong.
+    pub fn is_rescaled(&self, caches: &Caches) -> bool {
+        let Some(live) = &self.workload else { return false };
+        caches.lock().workload(&live.workload).is_some_and(|now| {
+            now.meta.resource_version != live.resource_version
+                && now.live()["spec"]["replicas"] != live.object["spec"]["replicas"]
+        })
+    }
+
     /// The owner reference to the release, which is also the value of control-info.
     pub(crate) fn reference(&self) -> Value {
         json!({

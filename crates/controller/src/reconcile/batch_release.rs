@@ -118,6 +118,7 @@ impl Resource for Observed {
     fn is_current(&self, scope: &Scope<'_>) -> bool {
         scope.caches().is_unchanged_with_annotations(scope.subject, &self.meta)
             && scope.caches().is_paused_by_rollout(&self.key) == self.paused_by_rollout
+            && !self.is_rescaled(scope.caches())
             && scope.caches().is_placement_current(scope.subject, &self.basis)
     }
 
