@@ -37,11 +37,8 @@ jobs:
           node-version: 22
       - run: rustup toolchain install
       - uses: Swatinem/rust-cache@v2
-      - run: cargo xtask test
       # The node of tests/node needs cgroup v1, which hosted runners lack. The next job uses kind.
-      - run: .ci/run --extended --skip node --skip real
-      # Every scenario on a real control plane, and the remaining seeds and crashes.
-      - run: .ci/run --all --only real --only "very slow"
+      - run: .ci/run --all --skip node
 
   kind:
     runs-on: ubuntu-24.04

@@ -15,6 +15,7 @@ const FIRST_TIER: &[Stage] = &[
     Stage::new("floors", |_| floors::check()),
     Stage::new("build", |run| run.ignored().map(drop)),
     Stage::new("tests in virtual time", suite::virtual_time).in_background(),
+    Stage::new("tests of the commands", suite::commands).in_background(),
     Stage::new("tests in real time", suite::real_time),
 ];
 
@@ -113,6 +114,7 @@ pub(crate) fn run(flags: &[&str]) -> anyhow::Result<ExitCode> {
     run.all = choice.all;
     run.all_faults = choice.all_faults;
     run.force_differential = choice.forces("differential");
+    run.force_facts = choice.forces("facts");
     run.all_scenarios = choice.forces("real");
     run.digest = differential::digest(workspace::root()).context("sources of the test clusters")?;
 
@@ -169,7 +171,7 @@ mod tests {
         check(&["--all"], &all);
         check(&["--faults"], &all);
         check(&["--only", "real", "--only", "facts"], &["facts", "real"]);
-        check(&["--only", "tests"], &["tests in virtual time", "tests in real time"]);
+        check(&["--only", "tests in"], &["tests in virtual time", "tests in real time"]);
         check(&["--only", "diff"], &["differential"]);
         check(&["--skip", "f", "--only", "fa"], &[]);
     }

@@ -25,14 +25,23 @@ const RECORD: &str = "xtask/differential.digest";
 /// Prefixes of variables that narrow the stage or give it another cluster. Such a run is not recorded.
 const OVERRIDES: [&str; 3] = ["SLUICE_DIFFERENTIAL_", "SLUICE_KUBECTL", "KUBEBUILDER_ASSETS"];
 
+/// Whether the test clusters are as they were when the stage last passed.
+fn is_unchanged(run: &Run) -> bool {
+    let record = std::fs::read_to_string(workspace::root().join(RECORD));
+    record.is_ok_and(|text| text.trim() == run.digest)
+}
+
+/// Skips a stage that runs no code of the product, until a test cluster changes.
+pub(crate) fn require_change(run: &Run, forced: bool) -> anyhow::Result<()> {
+    if is_unchanged(run) && !forced {
+        bail!(Skipped("the test clusters are unchanged; --all runs it".to_owned()));
+    }
+    Ok(())
+}
+
 /// Runs the stage, if it is due.
 pub(crate) fn stage(run: &Run) -> anyhow::Result<()> {
-    let record = workspace::root().join(RECORD);
-    let unchanged = std::fs::read_to_string(&record).is_ok_and(|text| text.trim() == run.digest);
-    if unchanged && !run.force_differential {
-        let why = "the test clusters are unchanged since it last passed; --all runs it";
-        bail!(Skipped(why.to_owned()));
-    }
+    require_change(run, run.force_differential)?;
     run.control_plane()?;
     for tests in &run.select(Group::Differential)? {
         on_control_plane(run, "differential", tests.binary.command(), |command, _| {
@@ -41,7 +50,8 @@ pub(crate) fn stage(run: &Run) -> anyhow::Result<()> {
     }
     let overridden = std::env::vars_os()
         .any(|(name, _)| OVERRIDES.iter().any(|prefix| name.to_string_lossy().starts_with(prefix)));
-    if !unchanged && !overridden {
+    if !is_unchanged(run) && !overridden {
+        let record = workspace::root().join(RECORD);
         std::fs::write(record, format!("{}\n", run.digest)).context(RECORD)?;
         command::print(&format!("{RECORD} is updated: commit it"));
     }

@@ -4,7 +4,7 @@ use crate::command::{self, Outcome, Output};
 use crate::go::{FOLDER, go};
 use crate::run::{self, Run};
 use crate::tally::{self, Tally};
-use crate::{guard, workspace};
+use crate::{differential, guard, workspace};
 use anyhow::ensure;
 use std::path::Path;
 use std::process::Command;
@@ -28,6 +28,7 @@ pub(crate) fn own_tests(run: &Run) -> anyhow::Result<()> {
 
 /// The stage 'facts': checks `docs/contributing/kubernetes-facts.md`, and the behaviour that the scenarios rely on.
 pub(crate) fn facts(run: &Run) -> anyhow::Result<()> {
+    differential::require_change(run, run.force_facts)?;
     run.require_go()?;
     run::with_directory("facts", |directory| {
         let test = |only: &str| {

@@ -39,6 +39,8 @@ pub(crate) struct Run {
     pub(crate) all: bool,
     /// Whether 'differential' runs even if nothing has changed.
     pub(crate) force_differential: bool,
+    /// The same for 'facts'.
+    pub(crate) force_facts: bool,
     /// Whether 'real' runs every scenario, rather than one of each theme.
     pub(crate) all_scenarios: bool,
     /// Digest of the test clusters' sources, taken before anything is built from them.

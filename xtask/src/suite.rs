@@ -28,7 +28,20 @@ const SOME_FAULTS: &str = "killed,cut";
 
 /// The stage 'tests in real time'.
 pub(crate) fn real_time(run: &Run) -> anyhow::Result<()> {
-    let mut tests = run.binaries()?.tests.iter().filter(|test| !in_virtual_time(test));
+    waiting_tests(run, |test| !is_of_commands(test))
+}
+
+/// The stage 'tests of the commands', which are in real time too.
+pub(crate) fn commands(run: &Run) -> anyhow::Result<()> {
+    waiting_tests(run, is_of_commands)
+}
+
+fn is_of_commands(test: &TestBinary) -> bool {
+    test.source.starts_with("crates/cli")
+}
+
+fn waiting_tests(run: &Run, chosen: fn(&TestBinary) -> bool) -> anyhow::Result<()> {
+    let mut tests = run.binaries()?.tests.iter().filter(|it| chosen(it) && !in_virtual_time(it));
     // They mostly wait.
     let threads = format!("--test-threads={}", std::thread::available_parallelism()?.get().max(6));
     tests.try_for_each(|test| {

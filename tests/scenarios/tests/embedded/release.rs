@@ -247,13 +247,13 @@ fn a_deployment_survives_a_crash_at_any_write() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "very slow"]
 fn a_statefulset_survives_a_crash_at_any_write() {
     survives(SETS);
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "very slow"]
 fn a_daemonset_survives_a_crash_at_any_write() {
     survives(DAEMONSETS);
 }

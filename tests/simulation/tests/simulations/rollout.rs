@@ -128,13 +128,13 @@ fn a_crash_at_any_write_loses_nothing_of_a_statefulset() {
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "very slow"]
 fn a_crash_at_any_write_loses_nothing_of_a_daemonset() {
     check_crashes(&short("DaemonSet"));
 }
 
 #[test]
-#[ignore = "slow"]
+#[ignore = "very slow"]
 fn a_crash_at_any_write_loses_nothing_of_a_cloneset() {
     check_crashes(&short("CloneSet"));
 }

@@ -31,7 +31,7 @@ macro_rules! shards {
 shards! {
     seeds_0_to_9: check(0..10);
     #[ignore = "slow"] seeds_10_to_49: check(10..50);
-    #[ignore = "slow"] seeds_50_to_99: check(50..100);
+    #[ignore = "very slow"] seeds_50_to_99: check(50..100);
     #[ignore = "very slow"] seeds_100_to_149: check(100..150);
     #[ignore = "very slow"] seeds_150_to_199: check(150..200);
     #[ignore = "very slow"] seeds_200_to_249: check(200..250);

@@ -49,11 +49,19 @@ fn of_styles() -> Vec<Case> {
         case(Canary, "ingress", "abort", stories::to_the_third_step),
         case(BlueGreen, "gateway", "abort", stories::to_the_third_step),
     ];
+    let all =
+        ["SLUICE_TEST_ALL", "SLUICE_TRAFFIC_ONLY"].iter().any(|it| std::env::var_os(it).is_some());
+    let mut providers = ["gateway", "ingress"];
     for style in [Partition, Canary, BlueGreen] {
-        for provider in ["gateway", "ingress"] {
-            cases.push(case(style, provider, "release", stories::release));
-            cases.push(case(style, provider, "rollback", stories::rollback));
-            cases.push(case(style, provider, "third", stories::third_version));
+        for (what, story) in [
+            ("release", stories::release as fn(&App<'_>, Style)),
+            ("rollback", stories::rollback),
+            ("third", stories::third_version),
+        ] {
+            // By default the providers take turns.
+            let chosen = if all { &providers[..] } else { &providers[..1] };
+            cases.extend(chosen.iter().map(|provider| case(style, provider, what, story)));
+            providers.reverse();
         }
     }
     cases

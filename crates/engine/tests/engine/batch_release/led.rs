@@ -192,6 +192,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn whatever_happens_a_roll_back_in_batches_gets_there(
         kind in prop::sample::select(
             KINDS.into_iter().filter(|kind| back_in_batches(*kind)).collect::<Vec<_>>()

@@ -350,6 +350,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_rollout_with_crashes_ends_like_one_without(
         make in makes(),
         asked in asked(),
@@ -363,6 +364,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_broken_rollout_with_crashes_fails_like_one_without(
         make in makes(),
         asked in asked(),

@@ -108,6 +108,7 @@ fn no_crash_loses_or_repeats_a_notice_of_a_statefulset_rollout() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_crash_loses_or_repeats_a_notice_of_a_rollout_or_its_batch_release() {
     let once = [
         "Rollout ChangeNotHeld",

@@ -4,6 +4,7 @@ use simulation::statefulset_rollout::{bench, outages, run_script};
 use simulation::{FaultMode, in_virtual_time};
 
 #[test]
+#[ignore = "slow"]
 fn seeds_with_outages_keep_every_guarantee_and_replay_exactly() {
     let run = |seed| {
         in_virtual_time(run_script(seed, &outages::script(seed), FaultMode::Rate(seed, 0.02)))

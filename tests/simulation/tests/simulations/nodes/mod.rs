@@ -38,13 +38,13 @@ fn check(name: &str, script: fn(u64) -> Script, usual: Range<u64>) {
 
 #[test]
 fn fleet_seeds() {
-    check("fleet", Script::fleet, 0..24);
+    check("fleet", Script::fleet, 0..6);
 }
 
 #[test]
 #[ignore = "slow"]
 fn more_fleets() {
-    check("fleet", Script::fleet, 24..64);
+    check("fleet", Script::fleet, 6..64);
 }
 
 #[test]
@@ -55,13 +55,13 @@ fn many_fleets() {
 
 #[test]
 fn group_seeds() {
-    check("group", Script::group, 0..5);
+    check("group", Script::group, 0..2);
 }
 
 #[test]
 #[ignore = "slow"]
 fn more_groups() {
-    check("group", Script::group, 5..20);
+    check("group", Script::group, 2..20);
 }
 
 #[test]

@@ -135,6 +135,7 @@ fn syncers(first: usize) -> [Tool; 6] {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_automatic_rollback_outlasts_lost_pods_and_scaling_from_zero() {
     play(all_cases(), &syncers(5), async |_, app| {
         app.commit(BROKEN).await?;
