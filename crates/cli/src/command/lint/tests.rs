@@ -216,7 +216,7 @@ fn a_traffic_routing_is_checked_against_its_routes_and_rollouts() {
     let own = "trafficRoutings: [{service: cart, gateway: {httpRouteName: portal}}]";
     for (right, wrong, says) in [
         ("Ref: testers", "Ref: tester", "TrafficRouting \"tester\" is not in the files"),
-        ("{name: cart, port", "{name: basket, port", "spec.objectRef[1]: HTTPRoute shop"),
+        ("{name: cart, port", "{name: basket, port", "spec.objectRef[1]: HTTPRoute portal"),
         ("trafficRoutingRef: testers", own, "error: spec.objectRef[1].service: is also in"),
         ("v1alpha1", "v1beta1", "a TrafficRouting is of rollouts.kruise.io/v1alpha1"),
     ] {
