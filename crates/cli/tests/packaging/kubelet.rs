@@ -82,13 +82,14 @@ fn run(shell: &Shell, deployment: &Value) -> Process {
             .replace("=:8081", &own("HEALTH"))
             .replace("--in-cluster=playground", "--cluster=playground=pod")
     };
+    // Each start has its own kubeconfig, because a kubectl of the last one may still be writing.
     let mut script = format!(
         "exec >>$WORK/{name}.log 2>&1
         echo $$ >$WORK/{name}.pid
         k() {{ kubectl -n {namespace} \"$@\"; }}
         token() {{ k create token {account} \"$@\"; }}
-        config() {{ kubectl config --kubeconfig {root}.kubeconfig \"$@\" >/dev/null; }}
-        cp $KUBECONFIG {root}.kubeconfig
+        config() {{ kubectl config --kubeconfig {root}.$$.kubeconfig \"$@\" >/dev/null; }}
+        cp $KUBECONFIG {root}.$$.kubeconfig
         config set-credentials pod --token $(token)
         config set-context pod --user pod --namespace {namespace} --cluster $(k config get-clusters | tail -1)
         config use-context pod\n"
@@ -98,7 +99,7 @@ fn run(shell: &Shell, deployment: &Value) -> Process {
         script += &format!("mkdir -p {0}; cd {0}\n", local(&mount["mountPath"]));
         script += &fill(volume, &root);
     }
-    script += &format!("KUBECONFIG={root}.kubeconfig exec sluice \"$@\"");
+    script += &format!("KUBECONFIG={root}.$$.kubeconfig exec sluice \"$@\"");
     let args = items(&container["command"]).iter().skip(1).chain(items(&container["args"]));
     let mut command = shell.command(&script);
     command.arg("bash").args(args.map(local));
