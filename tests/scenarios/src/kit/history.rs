@@ -241,6 +241,12 @@ impl Pages {
         departures
     }
 
+    /// The departures, without the Pods that were already terminating at the start.
+    pub(crate) fn new_departures(&self) -> Vec<Departure> {
+        let earlier = self.entries[..self.listed].iter().filter(|entry| entry.pod.terminating);
+        self.departures().split_off(earlier.count())
+    }
+
     /// Names of the Pods that began to go, in that order.
     pub(crate) fn went(&self) -> Vec<String> {
         self.departures().into_iter().map(|departure| departure.pod.name).collect()

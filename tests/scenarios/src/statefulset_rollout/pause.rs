@@ -17,12 +17,9 @@ pub(crate) async fn a_pause_holds_until_it_is_resumed(env: Env) -> Outcome {
     let paused = web.phase(PAUSED, 60).await?;
     same("status.paused", &paused["status"]["paused"], true)?;
     let history = web.history().await?;
-    let before = web.pods().await?;
     tokio::time::sleep(Duration::from_secs(60)).await;
-    let fresh = history.read().await?.departures();
-    // One that was on its way when the pause was seen may still be going.
-    let going = before.iter().filter(|pod| pod.terminating).count();
-    ensure(fresh.len() <= going, || format!("Pods went in a pause: {fresh:?}"))?;
+    let fresh = history.read().await?.new_departures();
+    ensure(fresh.is_empty(), || format!("Pods went in a pause: {fresh:?}"))?;
     let moved = web.running("app:v2").await?.len();
     ensure(moved < 6, || "the pause came too late to show anything".to_owned())?;
     web.change(|r| r.paused(false)).await?;
