@@ -36,7 +36,7 @@ impl Binaries {
     /// Builds whatever is out of date.
     pub(crate) fn build() -> anyhow::Result<Self> {
         let mut cargo = command::compile("test");
-        cargo.args(["--workspace", "--lib", "--bins", "--tests", "--locked", "--no-run"]);
+        cargo.args(["--workspace", "--tests", "--locked", "--no-run"]);
         command::run(&cargo, Output::Captured)?.check()?;
         cargo.args(["--message-format", "json"]);
         let messages = command::run(&cargo, Output::Captured)?.check()?;

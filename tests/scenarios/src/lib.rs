@@ -18,5 +18,5 @@ mod rollout;
 mod statefulset_rollout;
 
 pub use env::{Env, Failure, Outcome};
-pub use order::{longest_first, one_of_each_theme};
+pub use order::{LONGEST, longest_first, one_of_each_theme};
 pub use scenario::{Scenario, all};

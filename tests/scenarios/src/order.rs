@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use crate::Scenario;
 
 /// Scenarios that take 100 s or more, longest first. The embedded tests print their times with `--nocapture`.
-const LONGEST: &[&str] = &[
+pub const LONGEST: &[&str] = &[
     "a_restored_release_continues_at_its_step",
     "without_a_record_no_pod_moves_until_a_new_template",
     "a_workload_created_again_over_its_pods_is_held",
@@ -79,33 +79,4 @@ pub fn one_of_each_theme(scenarios: &[Scenario]) -> Vec<Scenario> {
 /// Its place among the longest; all others share the last.
 fn place(scenario: &Scenario) -> usize {
     LONGEST.iter().position(|name| *name == scenario.name).unwrap_or(LONGEST.len())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::all;
-
-    #[test]
-    fn a_sample_has_each_theme_once() {
-        let mut themes = Vec::from_iter(all().iter().map(|it| it.theme));
-        themes.dedup();
-        assert_eq!(Vec::from_iter(one_of_each_theme(&all()).iter().map(|it| it.theme)), themes);
-    }
-
-    #[test]
-    fn a_sample_prefers_quick_scenarios() {
-        let pick = |names: [&'static str; 3]| {
-            one_of_each_theme(&names.map(|name| Scenario { name, ..all()[0] }))[0].name
-        };
-        assert_eq!(pick([LONGEST[0], "first", "second"]), "first");
-        assert_eq!(pick([LONGEST[0], LONGEST[2], LONGEST[1]]), LONGEST[2]);
-    }
-
-    #[test]
-    fn all_that_are_named_come_first_and_in_that_order() {
-        let names: Vec<&str> = longest_first(all()).iter().map(|scenario| scenario.name).collect();
-        assert_eq!(names[..LONGEST.len()], *LONGEST);
-        assert_eq!(names.len(), all().len());
-    }
 }

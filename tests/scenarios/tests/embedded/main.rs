@@ -5,6 +5,7 @@
 mod documentation;
 mod gitops;
 mod later;
+mod order;
 mod page;
 mod races;
 mod release;
