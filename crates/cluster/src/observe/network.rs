@@ -43,16 +43,22 @@ pub(super) fn read(
         unverified,
         warnings,
         route_generations: router.route_generations(),
+        script_changes: router.script_changes(),
         ..Network::default()
     }
 }
 
 /// What the look-ups have found for a review.
-pub(super) fn looked_up<'a>(stores: &Stores, namespace: &str) -> Surroundings<'a> {
+pub(super) fn looked_up<'a>(
+    stores: &Stores,
+    namespace: &str,
+    router: &Router<'_>,
+) -> Surroundings<'a> {
     let look_up = |lookup| stores.networks.look_up(lookup, namespace);
     Surroundings {
         classes: look_up(Lookup::IngressClasses),
         policies: look_up(Lookup::TlsPolicies).unwrap_or_default(),
+        neighbours: stores.networks.neighbours(namespace, router.targets),
         ..Surroundings::default()
     }
 }

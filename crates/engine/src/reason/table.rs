@@ -236,6 +236,9 @@ reasons! {
         /// A VirtualService routes to a subset with only some of the workload's Pods, and that subset's share goes
         /// to all new Pods. If the Pods differ in role, give each role its own Service.
         PartialSubset: Informs;
+        /// Another VirtualService of the same host, or a DestinationRule in another namespace, may not work as usual
+        /// during a routed step. The message names it, and the remedy.
+        SharedHost: Informs;
         /// A disruption budget counts old and new Pods together, so in a routed step a drain may evict every
         /// old one, or more than usual. In batches, allow fewer disruptions. In the canary style, set
         /// `maxUnavailable` to a number. In blue-green, add the old `pod-template-hash` to its selector

@@ -125,6 +125,10 @@ fn review(
     let around = Surroundings {
         classes: (!classes.is_empty()).then_some(classes),
         policies: of_kind(all, "BackendTLSPolicy").filter(is_near).cloned().collect(),
+        neighbours: of_kind(all, "VirtualService")
+            .chain(of_kind(all, "DestinationRule"))
+            .cloned()
+            .collect(),
         workload: own.zip(own_pod.as_ref()).map(|(object, (title, labels))| Workload {
             title: title.clone(),
             spec: &object["spec"],

@@ -12,6 +12,7 @@ pub mod budget;
 pub mod event;
 pub mod check;
 pub mod network;
+pub mod hosts;
 
 pub use budget::CachedBudget;
 pub use event::CachedEvent;

@@ -3,6 +3,7 @@
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use super::hosts::Hosts;
 use crate::json::LAST_APPLIED;
 use crate::key::Key;
 use crate::labels::Labels;
@@ -24,6 +25,7 @@ pub struct CachedNetworkObject {
     pub is_generated: bool,
     /// A Service's selector.
     pub selector: Labels,
+    pub hosts: Hosts,
     /// Metadata, spec, a ConfigMap's data, and the status of a route's parents.
     text: Box<str>,
 }
@@ -36,7 +38,7 @@ impl From<Value> for CachedNetworkObject {
             (take("/metadata"), take("/spec"), take("/status/parents"));
         let data = take("/data");
         if let Some(fields) = metadata.as_object_mut() {
-            fields.retain(|key, value| !value.is_null() && key != "creationTimestamp");
+            fields.retain(|_, value| !value.is_null());
         }
         if let Some(all) = metadata.get_mut("annotations").and_then(Value::as_object_mut) {
             all.remove(LAST_APPLIED);
@@ -52,6 +54,7 @@ impl From<Value> for CachedNetworkObject {
             borrowed: borrowed.unwrap_or_default(),
             is_generated: metadata["annotations"][CREATED_FOR].is_string(),
             selector: Labels::deserialize(&spec["selector"]).unwrap_or_default(),
+            hosts: Hosts::of(&spec),
             text: kept.to_string().into(),
         }
     }

@@ -83,6 +83,14 @@ impl<'a> Owner<'a> {
         }
     }
 
+    /// The matches of this step and the later ones.
+    pub(super) fn matches_from(self, step: u32) -> Vec<traffic::RequestMatch> {
+        let Self::Rollout(rollout) = self else { return self.rules(1).unwrap_or_default().matches };
+        let steps = traffic::read(rollout).ok().flatten().map(|it| it.steps).unwrap_or_default();
+        let ahead = steps.iter().flatten().filter_map(|it| it.rules_of).filter(|it| *it >= step);
+        ahead.flat_map(|it| traffic::rules(rollout, it).matches).collect()
+    }
+
     /// What its status has recorded about this Service.
     pub(super) fn recorded(self, service: &str) -> Option<&'a TrafficStatus> {
         match self {

@@ -7,6 +7,7 @@
 mod access;
 mod follow;
 mod need;
+mod neighbours;
 mod wake;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -6,7 +6,7 @@ use objects::cached::{CachedBudget, CachedPod};
 use objects::key::Key;
 use objects::subject::Subject;
 use objects::traffic::{Listing, Part, is_revision_label};
-use resources::rollout::traffic::kinds::SERVICE;
+use resources::rollout::traffic::kinds::{DESTINATION_RULE, SERVICE, VIRTUAL_SERVICE};
 
 use super::{KindKey, Networks};
 use crate::cache::Trigger;
@@ -81,6 +81,17 @@ impl Networks {
         for (subject, need) in self.in_namespace(&change.key.namespace) {
             if need.kinds.contains(kind) && need.entries.iter().any(is_read) {
                 wake(subject, woken);
+            }
+        }
+        if [&VIRTUAL_SERVICE, &DESTINATION_RULE].iter().all(|it| *kind != it.name().into()) {
+            return;
+        }
+        for (subject, need) in self.needs.iter().filter(|(_, need)| need.kinds.contains(kind)) {
+            for targets in &need.entries {
+                let is_neighbour = self.neighbour_filter(&subject.key.namespace, targets);
+                if change.old.iter().chain(&change.new).any(|it| is_neighbour(it)) {
+                    wake(subject, woken);
+                }
             }
         }
     }

@@ -30,7 +30,7 @@ pub(super) fn read(
         other_pods: other_pods(stores, seen, router),
         budgets: stores.budgets.in_namespace(namespace).collect(),
         step: world.status.canary.as_ref().filter(|_| releases).map_or(0, |it| it.current_step),
-        ..looked_up(stores, namespace)
+        ..looked_up(stores, namespace, router)
     };
     let steps = world.rollout.traffic.as_ref().map_or(&[][..], |it| &it.steps);
     let mut review = Review::of(router, steps, &around);

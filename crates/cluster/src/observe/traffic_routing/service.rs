@@ -73,7 +73,7 @@ fn of_entry(
     let routing = recorded.map(|it| it.traffic.routing.clone()).unwrap_or_default();
     let subject = Subject::new(Front::TrafficRouting, key.clone());
     let awaits_scripts = stores.await_scripts(&subject, router, steps, routing.split);
-    let review = Review::of(router, steps, &network::looked_up(stores, &key.namespace));
+    let review = Review::of(router, steps, &network::looked_up(stores, &key.namespace, router));
     let mut network = network::read(stores, router, &routing, steps, review);
     network.looking_up |= awaits_scripts;
     // Of two that have begun, this one gives way.

@@ -1,6 +1,7 @@
 //! Observing and writing Services and routes, in the embedded cluster.
 
 mod entries;
+mod istio;
 mod kinds;
 
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -1,7 +1,7 @@
 //! The copies of the user's rules that a step's matches add.
 //!
 //! The first rule that fits gets a request. A copy is narrower than its original and stands right before it, so it
-//! takes requests from no other rule.
+//! takes requests from no other rule of its VirtualService. For those of others, see `merging`.
 
 use resources::rollout::traffic::{PathMatchType, RequestMatch, ValueMatchType};
 use serde_json::{Value, json};
@@ -100,7 +100,11 @@ fn adapted(rewrite: &Value, old: &Value, new: &Value) -> Result<Option<Value>, S
 }
 
 /// The match for the requests that fit all three; `None` if it is certain that there are none.
-fn intersection(own: &Value, outer: &Value, step: &RequestMatch) -> Result<Option<Value>, String> {
+pub(super) fn intersection(
+    own: &Value,
+    outer: &Value,
+    step: &RequestMatch,
+) -> Result<Option<Value>, String> {
     let mut both = own.clone();
     // A delegate's match has to repeat these.
     for key in ["ignoreUriCase", "sourceNamespace"] {

@@ -55,6 +55,12 @@ impl<'a> Policy<'a> {
         self.subsets.iter().find(|it| it["name"] == name)
     }
 
+    /// The traffic policies of the host and of a subset, whose name may be empty; `None` without that subset.
+    pub(in crate::traffic) fn settings(&self, subset: &str) -> Option<[&Value; 2]> {
+        let of_subset = if subset.is_empty() { &Value::Null } else { self.subset(subset)? };
+        Some([&self.spec["trafficPolicy"], &of_subset["trafficPolicy"]])
+    }
+
     /// Whether every client that follows this VirtualService sees it.
     pub(in crate::traffic) fn covers(&self, route: &Value) -> bool {
         let (own, others) = (items(&self.spec["exportTo"]), items(&route["spec"]["exportTo"]));

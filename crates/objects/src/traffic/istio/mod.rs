@@ -9,6 +9,7 @@ mod delegation;
 pub(super) mod destination_rule;
 mod headers;
 pub(super) mod kruise;
+pub(super) mod merging;
 mod record;
 mod sides;
 mod weights;
@@ -136,7 +137,7 @@ fn lists(object: &mut Value) -> impl Iterator<Item = (&str, &mut Vec<Value>)> {
         .filter(|(field, _)| PROTOCOLS.contains(field))
 }
 
-fn namespace(object: &Value) -> &str {
+pub(super) fn namespace(object: &Value) -> &str {
     text(&object["metadata"]["namespace"])
 }
 

@@ -21,6 +21,8 @@ pub struct Surroundings<'a> {
     pub classes: Option<Vec<Value>>,
     /// The BackendTLSPolicies of the namespace.
     pub policies: Vec<Value>,
+    /// VirtualServices and DestinationRules of any namespace; at least those for the same hosts.
+    pub neighbours: Vec<Value>,
     /// The Rollout's workload.
     pub workload: Option<Workload<'a>>,
     /// Pods of the namespace's other workloads, each with its workload's kind and name.

@@ -2,6 +2,7 @@
 
 mod found;
 mod mesh;
+mod neighbours;
 mod refusals;
 
 use engine::traffic::{Routing, Split, Targets};
@@ -70,7 +71,9 @@ impl Provider for Istio {
     }
 
     fn review(&self, router: &Router<'_>, around: &Surroundings<'_>, review: &mut Review) {
-        Mesh::of(router).review(around, review);
+        let mesh = Mesh::of(router);
+        mesh.review_subsets(around, review);
+        mesh.review_neighbours(around, review);
     }
 
     fn names_canary(&self, router: &Router<'_>) -> bool {

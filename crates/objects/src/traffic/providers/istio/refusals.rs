@@ -10,7 +10,7 @@ use crate::labels::Labels;
 use crate::traffic::istio::destination_rule::MAX_SUBSET_NAME;
 use crate::traffic::review::{Review, Surroundings, Workload};
 use crate::traffic::service::Selector;
-use crate::traffic::{Part, generated, istio, text};
+use crate::traffic::{Part, generated, istio, items, text};
 
 impl Mesh<'_> {
     pub(super) fn obstacle(&self, steps: &[Option<Split>]) -> Option<(Part, String)> {
@@ -26,7 +26,7 @@ impl Mesh<'_> {
     }
 
     /// The subsets through which the user's rules lead to the Service; an empty name for the whole host.
-    fn routed_subsets(&self, live: &Value) -> Vec<String> {
+    pub(super) fn routed_subsets(&self, live: &Value) -> Vec<String> {
         let own = self.read(live).own;
         let all = istio::rules(&own).flat_map(istio::serving).filter(|it| self.sides.is_stable(it));
         all.map(|it| istio::subset(it).to_owned()).collect()
@@ -110,6 +110,17 @@ impl Mesh<'_> {
     fn obstacle_to_subsets(&self) -> Option<(Part, String)> {
         let (router, selector) =
             (self.router, self.router.selector().filter(|_| self.by_subsets())?);
+        let is_for_sidecars = |(_, route): (Part, &Value)| match items(&route["spec"]["gateways"]) {
+            [] => !items(&route["spec"]["hosts"]).is_empty(),
+            all => all.iter().any(|it| it == istio::merging::MESH),
+        };
+        if router.get(Part::Service)?["spec"]["clusterIP"] == "None"
+            && self.routes().any(is_for_sidecars)
+        {
+            let why = "is headless, so sidecars keep the Pod that the client chose and ignore subsets; \
+                       route through a Service with a cluster IP";
+            return Some((Part::Service, why.to_owned()));
+        }
         let mut patched = router.owner.canary_labels().into_iter();
         if let Some((key, _)) =
             patched.find(|(key, new)| selector.get(key).is_some_and(|it| it != new))
@@ -147,10 +158,15 @@ impl Mesh<'_> {
     }
 
     /// Holds the user's subsets against the Pods.
-    pub(super) fn review(&self, around: &Surroundings<'_>, review: &mut Review) {
+    pub(super) fn review_subsets(&self, around: &Surroundings<'_>, review: &mut Review) {
         let Some(Workload { title, spec, pods, .. }) = &around.workload else { return };
         let (label, of_service) = (self.router.label(), self.router.selector().unwrap_or_default());
         let routed = Vec::from_iter(self.routes().flat_map(|(_, it)| self.routed_subsets(it)));
+        let template = &spec["template"]["metadata"]["labels"];
+        let pin = routed.iter().any(|it| !it.is_empty()).then(|| self.router.found().pin).flatten();
+        let pinned = Vec::from_iter(
+            pods.iter().filter(|it| pin.is_some() && it.get(label) == pin.as_deref()),
+        );
         for subset in self.policies().iter().flat_map(|it| &it.subsets) {
             let labels: Selector =
                 serde_json::from_value(subset["labels"].clone()).unwrap_or_default();
@@ -158,14 +174,33 @@ impl Mesh<'_> {
             let is_routed = routed.iter().any(|it| subset["name"] == **it);
             let subset =
                 format!("the subset {} of Service {}", text(&subset["name"]), self.sides.stable);
+            // A chart that takes the label from the version changes the subset together with the template.
+            let lacks_old = match pinned.is_empty() {
+                true => {
+                    labels.iter().all(|(key, value)| template[key] == *value)
+                        && !pods.is_empty()
+                        && !pods.iter().any(|it| selects(it))
+                }
+                false => !pinned.iter().any(|it| selects(it)),
+            };
+            if is_routed && lacks_old {
+                review.misfit.get_or_insert(format!(
+                    "{subset} selects none of the old Pods of {title}, so its requests fail now; remove \
+                     the labels that differ between versions from the DestinationRule"
+                ));
+            }
             let Some(member) = pods.iter().find(|it| selects(it)) else {
                 // The pin of a Service also empties the subsets that other VirtualServices name.
                 let is_emptied =
                     !self.by_subsets() && around.other_pods.iter().any(|it| selects(it.1));
                 if (is_routed || is_emptied) && !pods.is_empty() {
+                    let remedy = match is_routed {
+                        true => "correct its labels",
+                        false => "set disableGenerateCanaryService",
+                    };
                     review.misfit.get_or_insert(format!(
                         "{subset} selects no Pod of {title}, so its requests would fail during a \
-                         release; correct its labels, or give each workload its own Service"
+                         release; {remedy}, or give each workload its own Service"
                     ));
                 }
                 continue;
@@ -173,9 +208,12 @@ impl Mesh<'_> {
             if !is_routed {
                 continue;
             }
-            let template = &spec["template"]["metadata"]["labels"];
-            let outdated =
-                labels.iter().find(|(key, old)| template.get(key).is_some_and(|it| it != *old));
+            // Any other label that the template lacks may come from a controller or a webhook.
+            let is_dropped =
+                |key: &str| key == label || ["version", "app.kubernetes.io/version"].contains(&key);
+            let outdated = labels.iter().find(|(key, old)| {
+                template.get(key).map_or_else(|| is_dropped(key), |it| it != *old)
+            });
             review.refusals.extend(outdated.map(|(key, value)| {
                 format!(
                     "{subset} selects {key}={value}, which the new Pods of {title} lack, so it would \

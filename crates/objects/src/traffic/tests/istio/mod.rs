@@ -3,6 +3,7 @@
 mod edits;
 mod kruise;
 mod matches;
+mod neighbours;
 mod shares;
 mod subsets;
 

@@ -118,6 +118,45 @@ fn subsets_that_would_not_work_are_refused() {
 }
 
 #[test]
+fn a_headless_service_has_subsets_only_at_gateways() {
+    let mut site = versioned();
+    site.edit(Part::Service)["spec"]["clusterIP"] = json!("None");
+    assert_eq!(site.problem(), "", "the canary Service has a cluster IP");
+    let mut site = site.without_canary_service();
+    site.is_refused_for("Service web is headless");
+    site.edit(ROUTE)["spec"]["gateways"] = json!(["edge"]);
+    assert_eq!(site.problem(), "");
+}
+
+#[test]
+fn a_subset_must_select_the_pods_before_and_after_the_release() {
+    let pods = [("old", "v1"), ("new", "v2")].map(|(hash, version)| {
+        let labels = json!({"app": "web", "pod-template-hash": hash, "version": version});
+        serde_json::from_value::<Labels>(labels).unwrap()
+    });
+    let review = |site: &Site, pods: &[Labels], labels: Value| {
+        let spec = &json!({"template": {"metadata": {"labels": labels}}});
+        let (title, pods) = ("Deployment web".into(), pods.iter().collect());
+        let workload = Some(Workload { title, spec, replicas: 2, pods });
+        let around = Surroundings { workload, ..Surroundings::default() };
+        site.ask(|it| Review::of(&it, &site.spec().steps, &around))
+    };
+    for mut site in [versioned(), versioned().without_canary_service()] {
+        assert!(review(&site, &pods[..1], json!({})).refusals[0].contains("version=v1"));
+        site.edit(POLICY)["spec"]["subsets"][0]["labels"] = json!({"version": "v2"});
+        for (site, pods) in [(&site, &pods[..1]), (&site.at_first_step(), &pods[..])] {
+            let misfit = review(site, pods, json!({"version": "v2"})).misfit.unwrap();
+            assert!(misfit.contains("selects none of the old Pods"), "{misfit}");
+        }
+        site.edit(POLICY)["spec"]["subsets"][0]["labels"] = json!({"app": "web"});
+        assert_eq!(
+            review(&site.at_first_step(), &pods, json!({"version": "v2"})),
+            Review::default()
+        );
+    }
+}
+
+#[test]
 fn the_users_subsets_are_held_against_the_pods() {
     let review = |site: &Site, versions: &[&str], template: &str| {
         let pod = |it: &&str| serde_json::from_value(json!({"app": "web", "version": it})).unwrap();
