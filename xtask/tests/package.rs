@@ -55,6 +55,7 @@ fn release_files_match_their_checksums_and_list_no_test_dependency() {
         tar xOf sluice-*.tgz sluice/LICENSE | cmp - LICENSE
         helm template sluice-*.tgz | grep 'kind: CustomResourceDefinition'
         grep pkg:cargo/rustls@ *.cdx.json
+        grep pkg:cargo/lua-src@ *.cdx.json
         ! grep -E 'pkg:cargo/(proptest|engine)@' *.cdx.json"#,
     );
 }

@@ -6,11 +6,11 @@ use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
 pub(super) fn of(target: &str) -> anyhow::Result<Value> {
-    let mut cargo = workspace::cargo();
-    cargo.args(["tree", "--locked", "--package", "sluice", "--target", target]);
-    cargo.args(["--edges", "normal,no-proc-macro", "--prefix", "none", "--format", "{p}|{l}"]);
-    let tree = output(&mut cargo)?;
-    let crates: BTreeSet<&str> = tree.lines().map(|line| line.trim_end_matches(" (*)")).collect();
+    let linked = tree(&["sluice", "--target", target, "--edges", "normal,no-proc-macro"])?;
+    // To cargo it is only a build dependency, but its C code is in the binary.
+    let lua = tree(&["lua-src", "--depth", "0"])?;
+    let lines = linked.lines().chain(lua.lines());
+    let crates: BTreeSet<&str> = lines.map(|line| line.trim_end_matches(" (*)")).collect();
     Ok(json!({
         "bomFormat": "CycloneDX",
         "specVersion": "1.5",
@@ -18,6 +18,13 @@ pub(super) fn of(target: &str) -> anyhow::Result<Value> {
         "metadata": {"component": {"type": "application", "name": "sluice", "version": VERSION}},
         "components": crates.into_iter().filter_map(component).collect::<Vec<_>>(),
     }))
+}
+
+/// `selection` is a package and the flags that choose among its dependencies.
+fn tree(selection: &[&str]) -> anyhow::Result<String> {
+    let mut cargo = workspace::cargo();
+    cargo.args(["tree", "--locked", "--prefix", "none", "--format", "{p}|{l}", "--package"]);
+    output(cargo.args(selection))
 }
 
 /// `None` for our own crates, which have a path after their version.
