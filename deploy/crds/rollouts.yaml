@@ -1081,6 +1081,13 @@ spec:
                     description: The step whose matches and requestHeaderModifier apply.
                     format: int32
                     type: integer
+                  scriptChanges:
+                    additionalProperties:
+                      type: string
+                    description: >-
+                      What scripts have changed, by object and Service. It restores an object that
+                      has lost its annotation.
+                    type: object
                   service:
                     description: The stable Service.
                     type: string
@@ -2205,6 +2212,13 @@ spec:
                     description: The step whose matches and requestHeaderModifier apply.
                     format: int32
                     type: integer
+                  scriptChanges:
+                    additionalProperties:
+                      type: string
+                    description: >-
+                      What scripts have changed, by object and Service. It restores an object that
+                      has lost its annotation.
+                    type: object
                   service:
                     description: The stable Service.
                     type: string

@@ -245,6 +245,13 @@ spec:
                           description: The step whose matches and requestHeaderModifier apply.
                           format: int32
                           type: integer
+                        scriptChanges:
+                          additionalProperties:
+                            type: string
+                          description: >-
+                            What scripts have changed, by object and Service. It restores an object that
+                            has lost its annotation.
+                          type: object
                         service:
                           description: The stable Service.
                           type: string

@@ -9,9 +9,11 @@ use serde_json::{Map, Number, Value};
 const MAX_DEPTH: usize = 64;
 
 /// Lua's memory limit does not cover JSON, and a table that is used many times is copied as often.
-const MAX_ENCODED: usize = 2 << 20;
+const MAX_ENCODED: usize = 4 << 20;
 /// What each value counts towards that, besides its text.
 const VALUE_SIZE: usize = 32;
+/// What even the smallest map takes in the operator, which keeps a result for each step of each Rollout.
+const MAP_SIZE: usize = 640;
 /// No annotation is longer.
 const MAX_DECODED: usize = 256 << 10;
 
@@ -113,6 +115,8 @@ impl Json {
             _ if value.is_nil() || value.is_null() => Ok(Value::Null),
             mlua::Value::Boolean(it) => Ok((*it).into()),
             mlua::Value::Integer(it) => Ok((*it).into()),
+            // `math.ceil(-0.5)` is -0, which the API server would never give back.
+            mlua::Value::Number(it) if *it == 0.0 => Ok(0.into()),
             mlua::Value::Number(it) => Number::from_f64(*it)
                 .map(Value::Number)
                 .ok_or_else(|| Misfit::here("is not a finite number")),
@@ -147,7 +151,7 @@ impl Json {
         match (items.is_empty(), fields.is_empty()) {
             (true, true) if was(&self.list) => Ok(Value::Array(Vec::new())),
             (true, true) if !was(&self.object) => Ok(Value::Null),
-            (true, _) => Ok(fields.into()),
+            (true, _) => take(room, MAP_SIZE).map(|()| fields.into()),
             (false, true) if items.keys().zip(1..).all(|(key, place)| *key == place) => {
                 Ok(items.into_values().collect())
             }

@@ -47,6 +47,11 @@ fn numbers_and_json_errors_are_those_of_openkruise() {
 }
 
 #[test]
+fn zero_has_no_sign() {
+    assert_eq!(run("return {math.ceil(obj.weight / 10)}", &json!({"weight": -1})), Ok(json!([0])));
+}
+
+#[test]
 fn a_failure_names_its_line() {
     for (source, words) in [
         ("x = = 1", "unexpected symbol"),
@@ -62,6 +67,7 @@ fn a_failure_names_its_line() {
         ("return {'\\255'}", "result[1] is not UTF-8"),
         ("obj.a = obj return obj", "result contains itself"),
         ("t = {('x'):rep(999)} for i = 1, 50 do t = {t, t} end return t", "result is too large"),
+        ("t = {} for i = 1, 9999 do t[i] = {a = 1} end return t", "result is too large"),
         ("s = 'x' while true do s = s .. s end", "it needs over 32 MiB"),
         ("function f() return 1 + f() end f()", "stack overflow"),
         ("while true do pcall(function() while true do end end) end", "it needs over 1 s"),

@@ -7,7 +7,7 @@ use objects::Subject;
 use script::Cause;
 use tokio::time::Instant;
 
-/// Each child may use 32 MiB of the operator's container.
+/// Each child may use about 64 MiB of the operator's container: Lua's 32, the stack and JSON.
 const AT_ONCE: usize = 4;
 /// Many Rollouts share a script, and an endless one must leave room for the others.
 const AT_ONCE_PER_SCRIPT: usize = 2;

@@ -32,6 +32,7 @@ impl Network {
             warnings,
             unverified: all().any(|it| it.unverified),
             route_generations: all().flat_map(|it| it.route_generations.clone()).collect(),
+            script_changes: all().flat_map(|it| it.script_changes.clone()).collect(),
             unconfirmed: all().find_map(|it| it.unconfirmed.clone()),
             stable_pods: entries[0].stable_pods.clone(),
             canary_pods: entries[0].canary_pods.clone(),

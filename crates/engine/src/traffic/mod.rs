@@ -115,6 +115,8 @@ pub struct TrafficStatus {
     pub unconfirmed_since: Option<Timestamp>,
     /// Each route's generation before the release changed it. A status of an older one is stale.
     pub route_generations: Generations,
+    /// Copies of the records by which scripts' changes are undone. Replacing an object may drop its own.
+    pub script_changes: BTreeMap<String, String>,
 }
 
 impl TrafficStatus {
@@ -150,6 +152,8 @@ pub struct Network {
     pub unverified: bool,
     /// The routes' generations now.
     pub route_generations: Generations,
+    /// The records of scripts' changes that the objects have now.
+    pub script_changes: BTreeMap<String, String>,
     /// What a Gateway has yet to confirm of a route's latest generation, in words.
     pub unconfirmed: Option<String>,
     /// The ready Pods that the stable Service selects without a pin, by their revision label. Terminating

@@ -97,6 +97,11 @@ impl<'a> Routes<'a> {
             self.set(|routing| routing.clone_from(&network.found));
             return None;
         };
+        // The copies go only once the objects are seen to be restored.
+        if record.routing.split.is_none() && network.in_sync && !network.blind {
+            record.script_changes.clear();
+        }
+        record.script_changes.extend(network.script_changes.clone());
         let since = record.unconfirmed_since.take().unwrap_or(now);
         let gives_up_at = match patience {
             GatewayPatience::Limited(time) => since.checked_add(time).ok(),
@@ -137,6 +142,10 @@ impl<'a> Routes<'a> {
                 entries: self.entries().to_vec(),
                 routing,
                 route_generations,
+                script_changes: self
+                    .record()
+                    .map(|it| it.script_changes.clone())
+                    .unwrap_or_default(),
                 ..TrafficStatus::default()
             });
         }

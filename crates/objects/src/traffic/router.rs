@@ -66,7 +66,7 @@ impl Router<'_> {
         }
         // What a provider has generated goes after the routes that name it.
         wanted.sort_by_key(|(part, it)| matches!(part, Part::Generated(..)) && it.is_none());
-        script::custom::keep_copies(self, &mut wanted);
+        script::copies::keep_in_service(self, &mut wanted);
         if !canary_first {
             wanted.rotate_left(1);
         }

@@ -2537,6 +2537,13 @@ items:
                       description: The step whose matches and requestHeaderModifier apply.
                       format: int32
                       type: integer
+                    scriptChanges:
+                      additionalProperties:
+                        type: string
+                      description: >-
+                        What scripts have changed, by object and Service. It restores an object that
+                        has lost its annotation.
+                      type: object
                     service:
                       description: The stable Service.
                       type: string
@@ -3661,6 +3668,13 @@ items:
                       description: The step whose matches and requestHeaderModifier apply.
                       format: int32
                       type: integer
+                    scriptChanges:
+                      additionalProperties:
+                        type: string
+                      description: >-
+                        What scripts have changed, by object and Service. It restores an object that
+                        has lost its annotation.
+                      type: object
                     service:
                       description: The stable Service.
                       type: string
@@ -4892,6 +4906,13 @@ items:
                             description: The step whose matches and requestHeaderModifier apply.
                             format: int32
                             type: integer
+                          scriptChanges:
+                            additionalProperties:
+                              type: string
+                            description: >-
+                              What scripts have changed, by object and Service. It restores an object that
+                              has lost its annotation.
+                            type: object
                           service:
                             description: The stable Service.
                             type: string

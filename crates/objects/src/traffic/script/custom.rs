@@ -6,9 +6,9 @@
 use engine::traffic::{CanaryService, Split};
 use serde_json::{Value, json};
 
-use super::likeness::{Leaves, covers, mentions};
-use super::record::{self, MAX_SIZE, Record, Records};
-use super::{Contract, Output, data, may_stay, split_of, weight_of};
+use super::likeness::{Leaves, covers};
+use super::record::{self, MAX_SIZE, Record, Records, id};
+use super::{Contract, Output, copies, data, may_stay, split_of, weight_of};
 use crate::traffic::{Part, Router, Share, original, remove};
 
 pub(in crate::traffic) struct Custom<'a> {
@@ -33,7 +33,7 @@ impl<'a> Custom<'a> {
             *key == id(router) || it.before == it.after || it.undo(&live) != live
         });
         if !records.contains_key(&id(router)) {
-            records.extend(copy(router, part, &live).map(|it| (id(router), it)));
+            records.extend(copies::find(router, part, &live).map(|it| (id(router), it)));
         }
         let saved = original::read(object).and_then(Result::ok);
         let is_taken_over = saved.is_some();
@@ -161,36 +161,6 @@ impl Contract for Custom<'_> {
             None => Ok(after),
         }
     }
-}
-
-/// Copies our records from the `wanted` objects to the canary Service. If a tool removed the annotation and left
-/// the routes, they would else pass for the user's own.
-pub(in crate::traffic) fn keep_copies(router: &Router<'_>, wanted: &mut [(Part, Option<Value>)]) {
-    let ours = |(part, object): &(Part, Option<Value>)| {
-        let object = object.as_ref().filter(|_| matches!(part, Part::Scripted(_)))?;
-        Some((router.title(*part), record::all(object).remove(&id(router))?))
-    };
-    let new: Records = wanted.iter().filter_map(ours).collect();
-    if !new.is_empty()
-        && let Some((_, Some(service))) = wanted.iter_mut().find(|it| it.0 == Part::CanaryService)
-    {
-        let mut copies = record::all(service);
-        copies.extend(new);
-        if record::fits(&copies) {
-            record::store(service, &copies);
-        }
-    }
-}
-
-/// The canary Service's copy of our record, if the object still leads there.
-fn copy(router: &Router<'_>, part: Part, live: &Value) -> Option<Record> {
-    let record = record::all(router.ours(Part::CanaryService)?).remove(&router.title(part))?;
-    (mentions(live, &router.targets.canary_service()?) && record.undo(live) != *live)
-        .then_some(record)
-}
-
-fn id(router: &Router<'_>) -> String {
-    format!("{}:{}", router.owner.id(), router.targets.service)
 }
 
 fn applied(records: &Records, own: &Value) -> Value {

@@ -77,6 +77,8 @@ pub(super) fn settled(result: &Value, input: &Value) -> Value {
     match (result, input) {
         (Value::Null, Value::Array(_)) => json!([]),
         (Value::Null, Value::Object(_)) => json!({}),
+        // Lua has only doubles, which round a number such as the largest int64.
+        (Value::Number(new), Value::Number(old)) if new.as_f64() == old.as_f64() => input.clone(),
         (Value::Array(all), _) => {
             all.iter().enumerate().map(|(at, it)| settled(it, &input[at])).collect()
         }

@@ -3,6 +3,7 @@
 //! Nothing runs here. A [`Router`] says which [`Call`]s it needs, and finds their results in [`Scripts`]. What a
 //! script has changed is recorded in the object, so that undoing it needs no script.
 
+pub(super) mod copies;
 pub(super) mod custom;
 mod data;
 mod effect;

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::data::annotate;
 use super::likeness::mentions;
 use super::merge::merge;
+use crate::traffic::Router;
 use crate::workload::difference;
 
 const ANNOTATION: &str = "sluice.dev/script-changes";
@@ -34,11 +35,20 @@ pub(super) struct Record {
 /// By owner and Service, since several releases may share an object.
 pub(super) type Records = BTreeMap<String, Record>;
 
+/// This release's key in an object's [`Records`].
+pub(super) fn id(router: &Router<'_>) -> String {
+    format!("{}:{}", router.owner.id(), router.targets.service)
+}
+
 impl Record {
     pub(super) fn new(split: Split, before: &Value, after: &Value, canary: Option<String>) -> Self {
         let (before, after) = (difference(after, before), difference(before, after));
         let canary = canary.filter(|name| !mentions(&before, name));
         Self { weight: split.weight, step: split.rules_of, before, after, canary }
+    }
+
+    pub(super) fn is_valid(&self) -> bool {
+        self.before.is_object() && self.after.is_object()
     }
 
     pub(super) fn split(&self) -> Split {
@@ -58,7 +68,7 @@ impl Record {
 pub(super) fn all(object: &Value) -> Records {
     let text = object["metadata"]["annotations"][ANNOTATION].as_str();
     let mut all: Records = text.and_then(|it| serde_json::from_str(it).ok()).unwrap_or_default();
-    all.retain(|_, it| it.before.is_object() && it.after.is_object());
+    all.retain(|_, it| it.is_valid());
     all
 }
 

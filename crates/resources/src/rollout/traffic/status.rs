@@ -1,5 +1,7 @@
 //! The status fields about traffic, and their conversion to and from the engine's types.
 
+use std::collections::BTreeMap;
+
 use engine::reason::Reason;
 use engine::traffic::{self as inner, CanaryPods, Generations, Split};
 use jiff::Timestamp;
@@ -50,6 +52,9 @@ pub struct TrafficStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "crate::schema::date_time")]
     pub unconfirmed_time: Option<Timestamp>,
+    /// What scripts have changed, by object and Service. It restores an object that has lost its annotation.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub script_changes: BTreeMap<String, String>,
 }
 
 impl TrafficStatus {
@@ -121,6 +126,7 @@ impl From<&TrafficStatus> for inner::TrafficStatus {
             applied: status.applied_time,
             unconfirmed_since: status.unconfirmed_time,
             route_generations: status.route_generations(),
+            script_changes: status.script_changes.clone(),
         }
     }
 }
@@ -133,6 +139,7 @@ impl From<&inner::TrafficStatus> for TrafficStatus {
             applied,
             unconfirmed_since,
             route_generations,
+            script_changes,
         } = status;
         let mut entries = entries.iter().map(|it| TrafficEntry::of(it, route_generations));
         Self {
@@ -149,6 +156,7 @@ impl From<&inner::TrafficStatus> for TrafficStatus {
             rules_of_step: routing.split.and_then(|split| split.rules_of).map(i64::from),
             applied_time: *applied,
             unconfirmed_time: *unconfirmed_since,
+            script_changes: script_changes.clone(),
         }
     }
 }

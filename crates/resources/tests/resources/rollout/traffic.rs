@@ -324,6 +324,7 @@ fn every_routing_comes_back_from_the_status() {
                 applied,
                 unconfirmed_since: applied,
                 route_generations: generations.clone().into(),
+                script_changes: [("Fork shop for web".into(), "{}".into())].into(),
             });
         }
     }

@@ -19,6 +19,11 @@ table.insert(obj.data.spec.to, {name = obj.canaryService, weight = obj.canaryWei
 return obj.data";
 
 async fn released_with(script: &str) -> (Stage, User) {
+    released(script, &json!({})).await
+}
+
+/// `more` has further fields of the strategy.
+async fn released(script: &str, more: &Value) -> (Stage, User) {
     let stage = Stage::set().await;
     let object = |properties: Value| json!({"type": "object", "properties": properties});
     let backend = object(json!({
@@ -47,6 +52,9 @@ async fn released_with(script: &str) -> (Stage, User) {
         "trafficRoutings": [{"service": "web", "customNetworkRefs": [fork]}],
         "steps": [{"replicas": 1, "traffic": "20%"}, {"replicas": 1, "traffic": "50%"}, {"replicas": "100%"}],
     });
+    for (field, value) in more.as_object().unwrap() {
+        rollout["spec"]["strategy"]["canary"][field] = value.clone();
+    }
     stage.send("POST", &rollouts(""), &rollout).await.unwrap();
     set_script(&stage, script).await;
     let user = User::of(&stage.harness);
@@ -108,6 +116,31 @@ fn a_mistake_at_a_later_step_holds_the_first_pod_until_it_is_corrected() {
         user.undo().await.unwrap();
         user.pods("app:v1", 1).await;
     });
+}
+
+#[test]
+fn an_object_that_loses_its_annotation_is_restored_without_a_canary_service() {
+    for has_operator in [true, false] {
+        in_virtual_time(async {
+            let script = SPLIT.replace("obj.canaryService", "'gray'");
+            let (stage, user) =
+                released(&script, &json!({"disableGenerateCanaryService": true})).await;
+            user.wait(Goal::Paused).await;
+            let routed = user.workload(FORKS).await;
+            assert_eq!(routed["spec"]["to"][1]["weight"], 20);
+            let _cluster = if has_operator { None } else { Some(kill_operator(stage).await) };
+            let bare = json!({"metadata": {"annotations": null}});
+            user.session.merge(&path(FORKS), &bare, "web").await.unwrap();
+            sleep(Duration::from_secs(10)).await;
+            let fork = user.workload(FORKS).await;
+            assert_eq!(fork["spec"], routed["spec"]);
+            assert_eq!(fork["metadata"]["annotations"].is_object(), has_operator);
+            user.apply(RolloutVerb::Abort).await.unwrap();
+            user.pods("app:v2", 0).await;
+            user.wait(Goal::Done).await;
+            assert_restored(&user.workload(FORKS).await, 80);
+        });
+    }
 }
 
 #[test]

@@ -39,6 +39,14 @@ fn empty_tables_survive_a_copy_by_hand() {
 }
 
 #[test]
+fn a_large_number_is_not_rounded() {
+    let large = json!([i64::MAX, i64::MAX - 9999]);
+    let mut it = Scripted::new("obj.data.spec.a = 1 return obj.data", &json!({"max": large}));
+    it.step(1);
+    assert_eq!(it.fork()["spec"], json!({"max": large, "a": 1}));
+}
+
+#[test]
 fn every_step_is_tried_first() {
     for (source, words) in [
         ("", "Fork shop needs the script lua.traffic.routing.Fork.mesh.example"),
@@ -136,6 +144,24 @@ fn two_releases_share_an_object() {
     assert!(
         neighbour(&mut web).problem().contains("the same fields as for the release of release:web")
     );
+}
+
+#[test]
+fn two_releases_lose_their_records_at_once() {
+    for (ours, theirs) in [(1, 1), (1, 3), (3, 2), (3, 3)] {
+        let mut web = Scripted::new(SPLIT, &spec());
+        web.step(ours);
+        let mut api = neighbour(&mut web);
+        api.step(theirs);
+        web.lose_record();
+        api.lose_record();
+        api.step(theirs);
+        web.fork().clone_from(api.fork());
+        *api.fork() = web.restored();
+        let left = api.fork()["spec"].to_string();
+        assert!(left.contains("api-canary") && !left.contains("web-canary"), "{left}");
+        assert_eq!(api.restored(), object("shop", &spec()), "{ours}, {theirs}");
+    }
 }
 
 #[test]

@@ -37,13 +37,16 @@ fn edit(spec: &mut Value, seed: u64) {
 
 #[test]
 fn edits_and_applies_survive() {
-    for seed in 0..120 {
+    for seed in 0..180 {
         let mut rng = Rng::with_seed(seed);
         let rules: Value = (0..rng.u8(1..4)).map(|it| rule(&mut rng, &format!("/{it}"))).collect();
         let mut own = json!({"rules": rules});
         let mut it = Scripted::new(SPLIT, &own);
         for _ in 0..2 {
             it.step(rng.usize(1..4));
+            if seed >= 120 {
+                it.lose_record();
+            }
             let applies = rng.bool();
             for change in [rng.u64(..), rng.u64(..)] {
                 edit(&mut own, change);

@@ -95,6 +95,14 @@ impl Scripted {
         self.site.edit(FORK)
     }
 
+    /// Leaves the status as the only place that has the record.
+    fn lose_record(&mut self) {
+        let status = json!({"traffic": {"scriptChanges": self.site.ask(|it| it.script_changes())}});
+        self.site.rollout.status = Some(serde_json::from_value(status).unwrap());
+        self.site.objects.remove(&Part::CanaryService);
+        crate::workload::unmark(self.fork(), "annotations", RECORD);
+    }
+
     /// Restores without any script.
     fn restored(&mut self) -> Value {
         self.site.restore();
