@@ -33,6 +33,11 @@ impl Backup {
         self
     }
 
+    /// Takes out the rollouts and their BatchReleases. Without them, no operator acts on the rest.
+    pub fn take_rollouts(&mut self) -> Vec<(Kind, Value)> {
+        self.0.extract_if(.., |it| [RELEASES, RELEASED, ROLLOUTS].contains(&it.0)).collect()
+    }
+
     /// Restores it into a new namespace, whose name ends with `suffix`.
     pub async fn restore(&self, from: &Env, suffix: &str) -> Result<Env, Failure> {
         let env = Env { namespace: format!("{}-{suffix}", from.namespace), ..from.clone() };

@@ -44,6 +44,10 @@ impl Testbed {
         self.recorder.note_disruption();
         for (path, object) in backup {
             let metadata = object["metadata"].clone();
+            if object["kind"] == "Deployment" && metadata["name"] != NAME {
+                // The user's Deployment gets the first pick of the ReplicaSets.
+                tokio::time::sleep(Duration::from_millis(500)).await;
+            }
             self.send_as_user("POST", &path, object).await;
             // The creator owns every field until Velero puts the old owners back.
             if metadata["name"] == NAME || path.ends_with("/services") {

@@ -1,6 +1,6 @@
 //! The writes to a BatchRelease's canary Deployments.
 //!
-//! RBAC: `list`, `create`, `patch` and `delete` on `deployments`.
+//! RBAC: `list`, `create`, `patch` and `delete` on `deployments`; `patch` on `replicasets`.
 
 use engine::mover::canary::CanaryWrite;
 use http::Method;
@@ -9,7 +9,7 @@ use objects::cached::meta::Meta;
 use objects::key::Key;
 use objects::kind::Kind;
 use objects::subject::WorkloadKey;
-use objects::workload::canary::copy;
+use objects::workload::canary::{copy, hide};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -24,11 +24,23 @@ pub(super) async fn write(
     write: &CanaryWrite,
 ) -> Result<(), Error> {
     let find = |name: &String| observed.canaries.iter().find(|meta| meta.name == *name);
+    let find_set = |name: &String| observed.canary_sets.iter().find(|set| set.meta.name == *name);
     let written = match write {
         CanaryWrite::Create { size } => return create(work, observed, *size).await,
         CanaryWrite::Scale { name, size } => {
             let Some(canary) = find(name) else { return Ok(()) };
             work.patch(&object(canary), json!({"spec": {"replicas": size}})).await
+        }
+        CanaryWrite::Hide { set } => {
+            let Some((set, live)) = find_set(set).zip(observed.workload.as_ref()) else {
+                return Ok(());
+            };
+            let Some(patch) = hide::patch(&live.object, &set.meta) else { return Ok(()) };
+            work.patch(&Object { resource_version: "", ..Object::replica_set(set) }, patch).await
+        }
+        CanaryWrite::Empty { set } => {
+            let Some(set) = find_set(set) else { return Ok(()) };
+            work.patch(&Object::replica_set(set), json!({"spec": {"replicas": 0}})).await
         }
         CanaryWrite::Delete { name } => {
             let Some(canary) = find(name) else { return Ok(()) };
@@ -99,7 +111,7 @@ pub(super) async fn left_over(
 ) -> Result<Option<String>, Error> {
     let workload = Key::new(&observed.key.namespace, &observed.world.release.workload_name);
     let words = format!("the canaries of Deployment {workload}");
-    let list = wire::get(client, &words, &copy::list_path(&workload)).await?;
+    let list = wire::get(client, &words, &copy::list_path(&workload, "deployments")).await?;
     let items = list["items"].as_array().into_iter().flatten();
     let ours = |meta: &Meta| meta.owner.as_ref().is_some_and(|it| it.uid == observed.uid.0);
     let left = items

@@ -1,12 +1,13 @@
 //! Collects what belongs to a workload: its Pods, revisions and canary Deployments.
 
 use objects::cached::meta::Meta;
-use objects::cached::{CachedPod, event};
+use objects::cached::{CachedPod, CachedReplicaSet, event};
 use objects::kind::RevisionSource;
 use objects::workload::Snapshot;
 use objects::workload::canary;
 use objects::workload::canary::copy::{self, Canary, copied, is_left};
 use objects::{Key, Kind, WorkloadKey};
+use serde_json::{Value, json};
 
 use super::Stores;
 
@@ -52,6 +53,21 @@ impl Stores {
         all.filter(|seen| seen.meta.namespace == *namespace && is_left(&seen.meta))
             .map(|seen| Canary { seen, sets: self.replica_sets.owned_by(&seen.meta.uid).collect() })
             .collect()
+    }
+
+    /// A hidden ReplicaSet that wants Pods though its canary is gone. It may still name that one as its owner.
+    pub(crate) fn canary_orphan<'a>(
+        &'a self,
+        workload: &'a WorkloadKey,
+        live: &Value,
+    ) -> Option<&'a CachedReplicaSet> {
+        let (label, canaries) = (engine::label::value(&workload.key.name), self.canaries(workload));
+        self.replica_sets.in_namespace(&workload.key.namespace).find(|set| {
+            set.size > 0
+                && copied(&set.meta).is_some_and(|it| it == label)
+                && canaries.iter().flat_map(|it| &it.sets).all(|it| it.meta.uid != set.meta.uid)
+                && !canary::hide::selects(live, &json!(set.meta.labels))
+        })
     }
 
     /// The workload that a canary Deployment copies; `None` for any other Deployment.

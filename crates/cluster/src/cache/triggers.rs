@@ -256,6 +256,7 @@ impl Row for CachedReplicaSet {
 
     fn kept(&self) -> bool {
         belongs_to(self.meta.owner.as_ref(), RevisionSource::ReplicaSets)
+            || copied(&self.meta).is_some()
     }
 
     fn is_equivalent(&self, other: &Self) -> bool {
@@ -268,6 +269,9 @@ impl Cached for CachedReplicaSet {
 
     fn on_change(stores: &mut Stores, (): (), change: &RowChange<Self>, woken: &mut Woken) {
         let both = [&change.old, &change.new].into_iter().flatten();
+        for workload in both.clone().filter_map(|set| stores.copied_by(&set.meta)) {
+            stores.wake_naming(&workload, woken);
+        }
         wake_for_owners(stores, both.map(|set| &set.meta), woken);
     }
 }

@@ -65,10 +65,14 @@ pub fn admission_context(
     let sets: Vec<&CachedReplicaSet> = stores.replica_sets.owned_by(uid).collect();
     let OwnedReplicaSets { running, stable, misjudged } =
         workload.kind.adapter(old).reader.before(&sets, old, new);
-    let finished_revision = leader.and_then(|leader| finished_revision(leader, &sets, old, new));
-    let stable_revision = finished_revision.clone().or(stable);
     let rollout = leader.and_then(|leader| leader.object.as_ref().ok());
     let style = rollout.map(|it| engine_rollout(it, None).style).unwrap_or_default();
+    let takes_over = style == Style::Canary
+        && rollout.and_then(|it| it.status.as_ref()).is_some_and(|it| it.is_finalising());
+    let finished_revision = leader
+        .and_then(|leader| finished_revision(leader, &sets, old, new))
+        .or_else(|| takes_over.then(|| mostly_finished_revision(&sets, old, new))?);
+    let stable_revision = finished_revision.clone().or(stable);
     AdmissionContext { around, style, running, stable_revision, finished_revision, misjudged }
 }
 
@@ -95,6 +99,20 @@ fn finished_revision(
     let set = sets.iter().find(|set| set.hash() == finished && set.size > 0)?;
     let is_at = |object: &Value| set.template == fingerprint(&object["spec"]["template"]);
     (label(old, STABLE_REVISION).is_none() && is_at(old) && !is_at(new)).then(|| finished.clone())
+}
+
+/// The approved revision, if a third one stops the last rolling update of the canary style after half of it. In
+/// that style no Pod goes back, so the revision before it could never carry the requests of a routed step.
+fn mostly_finished_revision(
+    sets: &[&CachedReplicaSet],
+    old: &Value,
+    new: &Value,
+) -> Option<String> {
+    let [approved, next] = [old, new].map(|it| fingerprint(&it["spec"]["template"]));
+    let is_third = sets.iter().all(|set| set.template != next || set.size.max(set.pods) == 0);
+    let available: u32 = sets.iter().map(|set| set.available).sum();
+    let set = sets.iter().find(|set| set.template == approved && set.available > available / 2)?;
+    (is_third && label(old, STABLE_REVISION).is_none()).then(|| set.hash().to_owned())
 }
 
 /// The workloads that the Rollouts of a namespace name; none where that cannot be said yet.

@@ -57,6 +57,8 @@ pub struct Observed {
     pub workload: Option<LiveWorkload>,
     /// The canary Deployments of the world.
     pub canaries: Vec<Meta>,
+    /// Their ReplicaSets, and the world's orphan.
+    pub canary_sets: Vec<CachedReplicaSet>,
     /// What the order of its Pods rests on.
     pub basis: PlacementBasis,
     /// The engine's input.
@@ -147,10 +149,14 @@ pub fn observe(
         stores.place(&seen.subject(), rules, &pods, &budgets, &status.domains, finished);
     placement.last_updated = stores.status_of_owner(seen).and_then(|it| it.last_domain.clone());
     let canaries = canaries(&stores, seen);
+    let copied = live.as_ref().filter(|_| asked.style == engine::front::Style::Canary);
+    let orphan =
+        copied.and_then(|live| stores.canary_orphan(seen.workload.as_ref()?, &live.object));
     let patch = release.spec.release_plan.patch_pod_template_metadata.as_ref();
     let world = World {
         canaries: Canaries {
-            all: canaries.iter().map(copy::Canary::facts).collect(),
+            all: canaries.iter().map(|it| it.facts(copied.map(|live| &live.object))).collect(),
+            orphan: orphan.map(|set| set.meta.name.clone()),
             unselected_by: live
                 .as_ref()
                 .zip(patch)
@@ -196,6 +202,12 @@ pub fn observe(
         min_ready_gate: release_settings.min_ready_gate && stores.owner_of(seen).is_some(),
         workload: live,
         canaries: canaries.iter().map(|canary| canary.seen.meta.clone()).collect(),
+        canary_sets: canaries
+            .iter()
+            .flat_map(|it| it.sets.iter().copied())
+            .chain(orphan)
+            .cloned()
+            .collect(),
         basis,
         world,
     })

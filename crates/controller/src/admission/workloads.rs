@@ -118,7 +118,7 @@ fn hold(admission: &Webhook, workload: &WorkloadKey, old: &Value, new: &Value) -
             let keep = KeepHeld { restart, mark, control, choice, misjudged: around.misjudged };
             let mut change = kind.keep_held(old, new, keep);
             if let Some(stable) = around.finished_revision.filter(|_| restart) {
-                // The hand-back of a rollback has removed the label, but not yet the mark.
+                // A hand-back has removed the label, but not yet the mark.
                 change["metadata"]["labels"][STABLE_REVISION] = stable.into();
             }
             // Warn a user who unpauses or lowers the partition, or they would wait for Pods in

@@ -15,6 +15,8 @@ pub struct CanaryDeployment {
     pub available: u32,
     /// Somebody has deleted it, and our finalizer keeps it.
     pub terminating: bool,
+    /// Name of a ReplicaSet of it that the workload's selector still matches.
+    pub exposed: Option<String>,
 }
 
 /// A write to a canary Deployment.
@@ -31,6 +33,16 @@ pub enum CanaryWrite {
         name: String,
         /// Its replicas.
         size: u32,
+    },
+    /// Take its ReplicaSet out of the workload's selector.
+    Hide {
+        /// Name of the ReplicaSet.
+        set: String,
+    },
+    /// Remove the Pods of a ReplicaSet that it has left behind.
+    Empty {
+        /// Name of the ReplicaSet.
+        set: String,
     },
     /// Remove our finalizer and delete it.
     Delete {
@@ -80,7 +92,7 @@ impl CanarySizes<'_> {
             Some(canary) if canary.size < size => {
                 Some(CanaryWrite::Scale { name: canary.name.clone(), size })
             }
-            Some(_) => self.shrink(),
+            Some(_) => self.maintain(),
         }
     }
 
@@ -88,6 +100,11 @@ impl CanarySizes<'_> {
     pub fn empty_adopted(&self) -> Option<ReplicaSetWrite> {
         self.current.filter(|canary| canary.available > 0)?;
         Some(ReplicaSetWrite::Size { name: self.adopted.clone()?, size: 0 })
+    }
+
+    /// The next write that is due even while the release stands still.
+    pub fn maintain(&self) -> Option<CanaryWrite> {
+        self.shrink().or_else(|| Some(CanaryWrite::Hide { set: self.current?.exposed.clone()? }))
     }
 
     /// Follows a scale-down. A jump back removes no Pod, because they stay approved.

@@ -40,7 +40,7 @@ async fn delete(session: &Session, workload: &Key) -> Result<bool, VerbError> {
     }
     let words = format!("canary deployments of {workload}");
     let mut deleted = false;
-    for canary in session.list(&copy::list_path(workload), &words).await? {
+    for canary in session.list(&copy::list_path(workload, "deployments"), &words).await? {
         let meta: Meta = decoded(&canary["metadata"], "deployment")?;
         if copy::copied(&meta).is_none() || !copy::is_left(&meta) {
             continue;

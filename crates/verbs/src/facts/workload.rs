@@ -75,15 +75,21 @@ impl WorkloadFacts {
         let of = |kind: &str| format!("{kind} of {namespace}/{name}");
         let (words_pods, words_revisions, words_budgets) =
             (of("pods"), of(keeps), of("poddisruptionbudgets"));
-        let (pods, revisions, budgets) = try_join!(
+        let (pods, mut revisions, budgets) = try_join!(
             session.list(&pods, &words_pods),
             session.list(&revisions, &words_revisions),
             session.list(&budgets, &words_budgets),
         )?;
         let mut canaries = Vec::new();
         if canary::applies(&raw) {
-            let path = copy::list_path(&Key::new(namespace, name));
-            canaries = session.list(&path, &of("canary deployments")).await?;
+            let path = |plural| copy::list_path(&Key::new(namespace, name), plural);
+            canaries = session.list(&path("deployments"), &of("canary deployments")).await?;
+            // Their ReplicaSets leave the Deployment's selector soon after they are created.
+            let mut hidden = session.list(&path(keeps), &words_revisions).await?;
+            hidden.retain(|set| {
+                revisions.iter().all(|it| it["metadata"]["uid"] != set["metadata"]["uid"])
+            });
+            revisions.extend(hidden);
         }
         Self::of(kind, raw, &pods, &revisions, &canaries, &budgets, session.now()).map(Some)
     }

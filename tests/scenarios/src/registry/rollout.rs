@@ -43,6 +43,7 @@ macro_rules! with_rollout_scenarios {
                 disabling_and_deleting_a_rollout_leave_no_canary,
                 a_patch_that_leaves_the_selector_blocks_until_it_is_fixed,
                 a_restored_canary_release_continues_with_one_canary,
+                a_canary_that_loses_its_owners_replaces_no_old_pod,
             }
             abort {
                 only_a_complete_abort_skips_the_webhook,

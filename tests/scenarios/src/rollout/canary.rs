@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::applier::{self, apply, borrowers};
 use crate::backup::Backup;
 use crate::env::{
-    DEPLOYMENTS, Env, Failure, Outcome, PODS, RELEASED, RELEASES, ensure, same, says,
+    DEPLOYMENTS, Env, Failure, Outcome, PODS, RELEASED, RELEASES, REPLICASETS, ensure, same, says,
 };
 use crate::kit::{Steps, Workload, condition};
 
@@ -69,7 +69,7 @@ pub(crate) async fn a_canary_deployment_runs_the_steps_and_goes_at_the_end(env: 
     let release = env.get(RELEASES, "web").await?;
     same("owner", &metadata["ownerReferences"][0]["uid"], &release["metadata"]["uid"])?;
     let not_stable = json!({"key": "pod-template-hash", "operator": "NotIn", "values": [status["stableRevision"]]});
-    let selector = json!({"matchLabels": {"app": "web"}, "matchExpressions": [not_stable]});
+    let selector = json!({"matchLabels": {LABEL: "web"}, "matchExpressions": [not_stable]});
     same("selector", &canary["spec"]["selector"], &selector)?;
     let hash = status["podTemplateHash"].as_str().unwrap_or_default();
     let patched = env.list(PODS, &format!("track=canary,pod-template-hash={hash}")).await?;
@@ -178,17 +178,88 @@ pub(crate) async fn a_patch_that_leaves_the_selector_blocks_until_it_is_fixed(en
     web.stands(1, "app:v2", 1).await.map(drop)
 }
 
-pub(crate) async fn a_restored_canary_release_continues_with_one_canary(env: Env) -> Outcome {
-    let (mut original, before) = install(&env, &track()).await?;
-    upgrade(&mut original, "app:v2").await?;
-    original.waits(1).await?;
-    original.approve().await?;
-    original.stands(2, "app:v2", 2).await?;
+/// A release that waits at its second step, with that in its checkpoint.
+async fn half_way(env: &Env, patch: &Value) -> Result<(Steps, Value), Failure> {
+    let (mut web, before) = install(env, patch).await?;
+    upgrade(&mut web, "app:v2").await?;
+    web.waits(1).await?;
+    web.approve().await?;
+    web.stands(2, "app:v2", 2).await?;
     let is_stored = |it: &Value| {
         let checkpoint = it["metadata"]["annotations"]["sluice.dev/checkpoint"].as_str();
         checkpoint.is_some_and(|text| text.contains(r#""step":2"#))
     };
-    original.until("the checkpoint has the step", is_stored).await?;
+    web.until("the checkpoint has the step", is_stored).await?;
+    Ok((web, before))
+}
+
+/// Waits until the only canary is not `former`, and has the only ReplicaSet with new Pods.
+async fn canary_adopts(env: &Env, former: &Value) -> Outcome {
+    let mut patience = env.patience(env.limit(60));
+    loop {
+        let uid = the_canary(env).await.unwrap_or_default()["metadata"]["uid"].take();
+        let mut sets = env.list(REPLICASETS, "").await?;
+        sets.retain(|it| it["spec"]["template"]["spec"]["containers"][0]["image"] == "app:v2");
+        let owners =
+            Vec::from_iter(sets.iter().map(|it| &it["metadata"]["ownerReferences"][0]["uid"]));
+        if uid.is_string() && uid != *former && owners == [&uid] {
+            return Ok(());
+        }
+        patience.rest(|| format!("canary {uid} is the only owner of {sets:?}")).await?;
+    }
+}
+
+/// Deletes the canary with `--cascade=orphan`, and returns its UID.
+async fn orphan(env: &Env) -> Result<Value, Failure> {
+    let mut canary = the_canary(env).await?["metadata"].take();
+    let path = env.path(DEPLOYMENTS, canary["name"].as_str().unwrap_or_default());
+    env.send("DELETE", &path, "application/json", &json!({"propagationPolicy": "Orphan"})).await?;
+    Ok(canary["uid"].take())
+}
+
+/// If the user's Deployment adopted the canary's ReplicaSet, it would scale that up and the stable one down.
+pub(crate) async fn a_canary_that_loses_its_owners_replaces_no_old_pod(env: Env) -> Outcome {
+    let both = [("app:v1", 3), ("app:v2", 2)];
+    let (original, before) = half_way(&env, &json!({})).await?;
+    let pods = original.web.uids().await?;
+    canary_adopts(&env, &orphan(&env).await?).await?;
+    original.web.settles_at(&both).await?;
+    same("Pods", original.web.uids().await?, pods)?;
+
+    let mut backup = Backup::take(&env, DEPLOYMENTS).await?;
+    let rollouts = backup.take_rollouts();
+    let env = backup.restore(&env, "d").await?;
+    original.away().await?;
+    let mut web = Steps { web: Workload::at(&env, DEPLOYMENTS, "web"), env: env.clone() };
+    canary_adopts(&env, &Value::Null).await?;
+    web.web.settles_at(&both).await?;
+    let restored = web.web.uids().await?;
+    for (kind, object) in &rollouts {
+        env.create(*kind, object).await?;
+    }
+    web.waits(2).await?;
+    web.web.settles_at(&both).await?;
+
+    // A paused release creates no canary, so the rollback finds the orphan.
+    web.set(&json!({"strategy": {"paused": true}})).await?;
+    let is_paused =
+        |it: &Value| condition(it, "Progressing").is_some_and(|it| it["reason"] == "Paused");
+    web.until("paused", is_paused).await?;
+    orphan(&env).await?;
+    let mut patience = env.patience(env.limit(60));
+    let is_owned = |it: &Value| it["metadata"]["ownerReferences"][0].is_object();
+    while env.list(REPLICASETS, LABEL).await?.iter().any(is_owned) {
+        patience.rest(|| "the canary's ReplicaSet has no owner".to_owned()).await?;
+    }
+    web.web.watch().await?;
+    web.web.change(&json!({"spec": {"template": before["spec"]["template"]}})).await?;
+    web.is_back(&before).await?;
+    web.web.settles_at(&[("app:v1", 3)]).await?;
+    ensure(web.web.uids().await?.is_subset(&restored), || "an old Pod was replaced".to_owned())
+}
+
+pub(crate) async fn a_restored_canary_release_continues_with_one_canary(env: Env) -> Outcome {
+    let (original, before) = half_way(&env, &track()).await?;
     let env = Backup::take(&env, DEPLOYMENTS).await?.restore(&env, "d").await?;
     original.away().await?;
     let web = Workload::at(&env, DEPLOYMENTS, "web");

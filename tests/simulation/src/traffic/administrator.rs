@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use simcluster::json::{Value, json};
+use simcluster::object::REPLICASETS;
 
 use super::promises::Promises;
 use super::run::Run;
@@ -33,17 +34,35 @@ impl Run {
         self.is_suspended = false;
     }
 
+    pub(super) async fn expose_canary(&mut self) {
+        for (collection, set) in self.testbed.saved(&REPLICASETS) {
+            let path = format!("{collection}/{}", text(&set["metadata"]["name"]));
+            let mut labels = set["spec"]["template"]["metadata"]["labels"].clone();
+            labels["rollouts.kruise.io/canary-deployment"] = Value::Null;
+            self.testbed
+                .send_as_user("PATCH", &path, json!({"metadata": {"labels": labels}}))
+                .await;
+        }
+    }
+
     /// No Pod and no route may change until the user edits the Rollout as its message says.
     pub(super) async fn upgrade(&mut self, reason: &str, message: &str) {
         self.is_suspended = true;
         self.testbed.kill_operators().await;
         let (path, rollout) = (format!("{ROLLOUTS}/{NAME}"), self.testbed.rollout());
-        let blocked =
-            json!({"type": "Blocked", "status": "True", "reason": reason, "message": message});
-        let conditions: Value =
-            items(&rollout["status"]["conditions"]).cloned().chain([blocked]).collect();
-        let status =
-            json!({"status": {"conditions": conditions, "traffic": null, "trafficShare": null}});
+        let refusal = ["Blocked", "Stalled"]
+            .map(|it| json!({"type": it, "status": "True", "reason": reason, "message": message}));
+        let others = items(&rollout["status"]["conditions"])
+            .filter(|it| !["Reconciling", "Stalled"].contains(&text(&it["type"])));
+        let conditions: Value = others.cloned().chain(refusal).collect();
+        // 0.10.0 records routing only for a spec that it can read.
+        let status = if reason == "CannotRoute" {
+            let message = format!("{}; {message}", text(&rollout["status"]["message"]));
+            json!({"conditions": conditions, "message": message})
+        } else {
+            json!({"conditions": conditions, "message": message, "traffic": null, "trafficShare": null})
+        };
+        let status = json!({"status": status});
         self.testbed.send_as_user("PATCH", &format!("{path}/status"), status).await;
         let all = |run: &Self| {
             let pods = run.testbed.pods();

@@ -7,7 +7,7 @@ use tokio::time::Instant;
 
 use super::reaction::REACTION;
 use super::scene::Scene;
-use super::script::{FIRST_IMAGE, Mishap, Step, Traffic};
+use super::script::{FIRST_IMAGE, Mishap, Step, Style, Traffic};
 use crate::pods::number;
 
 /// Follows a run from tick to tick. Its durations are readings of the reaction clock.
@@ -52,12 +52,13 @@ impl Promises {
         self.provoked = self.now;
     }
 
-    pub(super) fn note(&mut self, mishap: Mishap) {
+    pub(super) fn note(&mut self, mishap: Mishap, style: Style) {
         if matches!(mishap, Mishap::Apply | Mishap::Edit) || mishap.moves_pods_or_steps() {
             self.last_mishap = self.now;
         }
         if mishap.moves_pods_or_steps() {
-            (self.is_shaken, self.switched) = (true, None);
+            self.is_shaken |= (mishap, style) != (Mishap::Restore, Style::Canary);
+            self.switched = None;
             self.provoke();
         }
     }
@@ -80,6 +81,10 @@ impl Promises {
             ("condition", wrong_condition(scene)),
             ("failing", needless_failure(scene)),
             ("preview", wrong_preview(scene)),
+            (
+                "kept",
+                replaced_old_pods(scene).filter(|_| is_doubtful(&self.approved, &scene.released)),
+            ),
             ("return", self.return_to_old(scene)),
         ] {
             let held = self.held.entry(name).or_insert(now);
@@ -141,7 +146,7 @@ impl Promises {
     /// A revision that is given up gets no more than it had, and after a routed step nothing once the stable Pods
     /// can take over. One that has yet to start gets no more than its first step allows.
     fn leak_between_steps(&mut self, scene: &Scene<'_>) -> Option<String> {
-        let is_doubtful = |image: &str| image != FIRST_IMAGE && !self.approved.contains(image);
+        let is_doubtful = |image: &str| is_doubtful(&self.approved, image);
         let (got, by_pods) = (scene.ordinary.to(is_doubtful), scene.by_pods(is_doubtful));
         let early = scene.ordinary.to(|it| it == scene.template && is_doubtful(it));
         if scene.is_disabled() || (self.is_shaken && scene.ready(|it| !is_doubtful(it)) == 0) {
@@ -259,6 +264,17 @@ fn wrong_preview(scene: &Scene<'_>) -> Option<String> {
     let waits = scene.step().is_some() && scene.is_paused();
     (waits && new < 100.0 && scene.ready(|it| it == scene.released) > 0)
         .then(|| format!("{new}% reach the new Pods"))
+}
+
+fn is_doubtful(approved: &BTreeSet<String>, image: &str) -> bool {
+    image != FIRST_IMAGE && !approved.contains(image)
+}
+
+/// The steps of the canary style cost no old Pod, whatever has happened.
+fn replaced_old_pods(scene: &Scene<'_>) -> Option<String> {
+    let (old, replicas) = (scene.live(|it| it != scene.released), scene.script.replicas);
+    (scene.script.style == Style::Canary && scene.step().is_some() && old < replicas)
+        .then(|| format!("{old} of {replicas} old Pods are left"))
 }
 
 /// No request fails while any Pod is ready.

@@ -162,7 +162,7 @@ impl Run {
             }
         }
         if self.is_suspended {
-            broken.clear();
+            broken.retain(|it| it.starts_with("kept: "));
         }
         lines.dedup();
         let line = lines.join(" | ");

@@ -120,6 +120,11 @@ impl<'a> Scene<'a> {
         image != self.released && image != self.stable
     }
 
+    /// How many Pods of these images exist, and are not being deleted.
+    pub(super) fn live(&self, is_meant: impl Fn(&str) -> bool) -> u32 {
+        count(self.pods.iter().filter(|pod| is_meant(image(&pod["spec"])) && pods::is_live(pod)))
+    }
+
     /// How many Pods of these images are ready.
     pub(super) fn ready(&self, is_meant: impl Fn(&str) -> bool) -> u32 {
         count(self.pods.iter().filter(|pod| is_meant(image(&pod["spec"])) && is_ready(pod)))

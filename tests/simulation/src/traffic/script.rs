@@ -111,6 +111,8 @@ pub enum Mishap {
     Disable,
     /// To test the promises: the operator writes nothing more, and gets no allowance for that.
     MuteOperator,
+    /// To test the promises: the canary's ReplicaSet is given to the user's Deployment.
+    ExposeCanary,
     /// To test the promises: the generated Service is deleted.
     LosePreview,
     /// To test the promises: this JSON is merged into the Rollout's status.

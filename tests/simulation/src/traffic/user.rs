@@ -78,13 +78,15 @@ impl Run {
 
     async fn inject(&mut self, mishap: Mishap) {
         self.log(&format!("{mishap:?}"));
-        self.tell_promises(|it| it.note(mishap));
+        let style = self.script.style;
+        self.tell_promises(|it| it.note(mishap, style));
         let (rollout, workload) = (format!("{ROLLOUTS}/{NAME}"), self.workload_path());
         match mishap {
             Mishap::KillOperator => self.testbed.restart_operator().await,
             Mishap::Apply => self.apply().await,
             Mishap::Edit => self.edit().await,
             Mishap::Restore => self.restore().await,
+            Mishap::ExposeCanary => self.expose_canary().await,
             Mishap::Upgrade(reason, message) => self.upgrade(reason, message).await,
             Mishap::LoseNewPods => self.lose_pods(false).await,
             Mishap::LoseOldPods => self.lose_pods(true).await,

@@ -123,18 +123,48 @@ fn every_provider_keeps_edits_through_a_crash_and_a_restore() {
     }
 }
 
-/// The refusals are those of 0.10.0. One meets a template that waits, the other a step whose time is up.
+#[test]
+#[ignore = "slow"]
+fn a_restore_costs_the_canary_style_no_old_pod() {
+    for plan in [ROUTED, SWITCH] {
+        shows(&Script { replicas: 5, ..script(Canary, plan, &[(Pause(2), Restore)]) }, "Restore");
+    }
+    let adopted = [(Pause(2), MuteOperator), (After(1), Mishap::ExposeCanary)];
+    breaks(&script(Canary, ROUTED, &adopted), &["kept: "]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_third_version_in_the_last_rolling_update_starts_from_the_version_with_most_pods() {
+    let late = |plan, seconds| script(Canary, plan, &[(Ending(seconds), ThirdVersion)]);
+    shows(&late(ROUTED, 17), "app:v2 to app:v3, Finalising");
+    let all = [(20, Header), (50, Share(50)), (100, Share(100))];
+    shows(&late(all, 9), "app:v1 to app:v3, Finalising");
+}
+
+/// The refusals are as 0.10.0 writes them. One meets a template that waits, the other a step whose time is up.
 #[test]
 #[ignore = "slow"]
 fn an_upgrade_moves_nothing_of_a_rollout_that_was_refused() {
-    let script = "has the script lua.traffic.routing.ingress.nginx, which Sluice does not run; remove that key";
-    for (provider, refusal) in [
-        (Provider::Services, Upgrade("InvalidPlan", "TrafficRoutings are not set")),
-        (Provider::Several, Upgrade("InvalidPlan", "only support single TrafficRouting.")),
-        (Provider::IstioHosts, Upgrade("NotServed", "VirtualService web is not supported")),
-        (Provider::ScriptedIngress, Upgrade("CannotRoute", script)),
+    let alone = "spec.strategy.blueGreen.trafficRoutings[0]: TrafficRoutings are not set; add gateway or ingress";
+    let several = "spec.strategy.canary: Rollout currently only support single TrafficRouting.";
+    let istio = "spec.strategy.canary.trafficRoutings[0].customNetworkRefs: routing through VirtualService web \
+        of networking.istio.io/v1 is not supported; leave it out and route through Gateway API with \
+        trafficRoutings[].gateway.httpRouteName";
+    let script = "ConfigMap kruise-rollout/kruise-rollout-configuration has the script \
+        lua.traffic.routing.ingress.nginx, which Sluice does not run; remove that key to accept the built-in \
+        annotations, or route through Gateway API";
+    let controller = "Ingress web belongs to the controller traefik.io/ingress-controller, which ignores the \
+        canary annotations of nginx and gives the new Pods all requests or none; abort any release and route \
+        through Gateway API, or set ingress.classType: nginx if it does read them";
+    for (provider, reason, messages) in [
+        (Provider::Services, "InvalidPlan", [alone; 2]),
+        (Provider::Several, "InvalidPlan", [several; 2]),
+        (Provider::IstioHosts, "NotServed", [istio; 2]),
+        (Provider::ScriptedIngress, "CannotRoute", [controller, script]),
     ] {
-        let releases = vec![vec![(After(1), refusal)], vec![(Pause(1), refusal)]];
+        let [first, second] = messages.map(|message| Upgrade(reason, message));
+        let releases = vec![vec![(After(1), first)], vec![(Pause(1), second)]];
         shows(&timed(Script { releases, ..through(provider, &[]) }), "Upgrade");
     }
     let repaired = Upgrade("CannotRoute", "Service web has no ports");

@@ -30,7 +30,7 @@ pub struct CanaryStyle {
     pub current: Option<String>,
     /// False if the Deployment's own Pods run the template: in a rollback, or when only the id is new.
     pub needed: bool,
-    /// Name of an earlier canary's ReplicaSet that the Deployment has adopted, as after a restore.
+    /// Name of an earlier canary's ReplicaSet that the Deployment has adopted, because it was not hidden.
     pub adopted: Option<String>,
 }
 
@@ -39,6 +39,9 @@ pub struct CanaryStyle {
 pub struct Canaries {
     /// Those of this release, and those that no release owns.
     pub all: Vec<CanaryDeployment>,
+    /// Name of a ReplicaSet that wants Pods though its canary is gone, as after `--cascade=orphan`. While the
+    /// release goes on, the next canary adopts it.
+    pub orphan: Option<String>,
     /// A label of `patchPodTemplateMetadata` that would take the Pods out of the Deployment's selector.
     pub unselected_by: Option<String>,
 }
@@ -64,6 +67,8 @@ pub(super) fn writing(write: CanaryWrite, object: ObjectName) -> (Remark, Action
     let cause = match write.clone() {
         CanaryWrite::Create { size } => ReleaseCause::CreatingCanary { size },
         CanaryWrite::Scale { name, size } => ReleaseCause::ScalingCanary { name, size },
+        CanaryWrite::Hide { set } => ReleaseCause::HidingCanarySet { set },
+        CanaryWrite::Empty { set } => ReleaseCause::EmptyingCanarySet { set },
         CanaryWrite::Delete { name } => ReleaseCause::DeletingCanary { name },
     };
     (cause.about(object), Action::Canary(write))
@@ -91,8 +96,9 @@ pub(super) fn conclude(
         Target::Found(body) if !body.workload.terminating => Some(&**body),
         _ => None,
     };
-    let all = &world.canaries.all;
-    let Some(first) = all.first().filter(|_| over || body.is_none()) else { return progress };
+    let Canaries { all, orphan, .. } = &world.canaries;
+    let first = all.first().map(|it| &it.name).or(orphan.as_ref());
+    let Some(first) = first.filter(|_| over || body.is_none()) else { return progress };
     if over && world.status.phase != Some(Phase::Completed) {
         status.phase = Some(Phase::Finalizing);
     }
@@ -102,20 +108,19 @@ pub(super) fn conclude(
     }
     if body.is_some_and(|body| is_rolling(world, status, body, now)) {
         let replicas = status.observed_replicas.unwrap_or(0);
-        let (name, ready) = (first.name.clone(), status.updated_ready);
+        let (name, ready) = (first.clone(), status.updated_ready);
         return Progress::new(world.explain(ReleaseCause::CanaryStays { name, ready, replicas }));
     }
     if world.canary_serves && body.is_some() {
         return Progress::new(world.explain(ReleaseCause::Routed));
     }
-    match all.iter().find_map(CanaryDeployment::discard) {
+    let emptying = orphan.clone().map(|set| CanaryWrite::Empty { set });
+    match all.iter().find_map(CanaryDeployment::discard).or(emptying) {
         Some(write) => {
             let (remark, action) = writing(write, world.object());
             Progress::act(remark, action)
         }
-        None => {
-            Progress::new(world.explain(ReleaseCause::CanaryEmptying { name: first.name.clone() }))
-        }
+        None => Progress::new(world.explain(ReleaseCause::CanaryEmptying { name: first.clone() })),
     }
 }
 

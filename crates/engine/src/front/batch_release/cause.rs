@@ -63,6 +63,10 @@ causes! {
         "creating a canary Deployment with {}", pods(*size);
     ScalingCanary { name: String, size: u32 } => Reason::Sizing,
         "scaling canary Deployment {name} to {}", pods(*size);
+    HidingCanarySet { set: String } => Reason::Sizing,
+        "taking the canary's ReplicaSet {set} out of the selector of {object}";
+    EmptyingCanarySet { set: String } => Reason::Sizing,
+        "removing the Pods of ReplicaSet {set}, whose canary Deployment is gone";
     MovingWindow { to: crate::quantity::IntOrPercent } => Reason::Moving,
         "setting maxUnavailable of {object} to {to}";
     Pausing => Reason::Moving,

@@ -154,7 +154,7 @@ impl<'a> BatchMover<'a> {
                 slide(&still, object.clone()).write()
             }
             Self::Surge(surge, object) => surging(surge.freeze(), object.clone()).write(),
-            Self::Canary(sizes, object) => Some(canary::writing(sizes.shrink()?, object.clone())),
+            Self::Canary(sizes, object) => Some(canary::writing(sizes.maintain()?, object.clone())),
         }
     }
 

@@ -127,6 +127,23 @@ fn canaries_that_are_not_the_current_one_go() {
 }
 
 #[test]
+fn a_replica_set_is_hidden_before_the_batch_is_ready_and_in_a_pause() {
+    let exposed = held(5, Some(1)).with(|it| it.canaries.all[0].exposed = Some("set".into()));
+    check(&exposed, "1 Upgrading: hide set");
+    check(&exposed.at(1).release(|it| it.paused = true), "2 Upgrading: hide set");
+}
+
+#[test]
+fn an_orphan_is_left_to_the_next_canary_or_emptied_at_the_end() {
+    let orphaned = |fixture: Fixture| {
+        fixture.with(|it| (it.canaries.all, it.canaries.orphan) = (vec![], Some("set".into())))
+    };
+    check(&orphaned(held(5, None)), "1 Upgrading: create canary 1");
+    check(&orphaned(rolling(5, 0)), "Finalizing: empty set");
+    check(&orphaned(rolling(5, 0)).with(|it| it.canary_serves = true), "Finalizing: -");
+}
+
+#[test]
 fn an_adopted_replica_set_is_emptied_once_the_canary_has_a_pod() {
     let restored = style(held(5, Some(1)), |it| it.adopted = Some("earlier".into()));
     check(&restored, "1 Upgrading: size earlier 0");

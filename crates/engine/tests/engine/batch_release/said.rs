@@ -54,6 +54,8 @@ pub(crate) fn deed(action: Option<&Action>) -> String {
         Some(Action::Size(ReplicaSetWrite::Size { name, size })) => format!("size {name} {size}"),
         Some(Action::Canary(CanaryWrite::Create { size })) => format!("create canary {size}"),
         Some(Action::Canary(CanaryWrite::Scale { name, size })) => format!("scale {name} {size}"),
+        Some(Action::Canary(CanaryWrite::Hide { set })) => format!("hide {set}"),
+        Some(Action::Canary(CanaryWrite::Empty { set })) => format!("empty {set}"),
         Some(Action::Canary(CanaryWrite::Delete { name })) => format!("delete {name}"),
         Some(Action::Window(to)) => format!("window {to}"),
         Some(Action::Surge(it)) => {

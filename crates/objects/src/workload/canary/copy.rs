@@ -7,6 +7,7 @@ use resources::rollout::names::{
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use super::hide;
 use crate::cached::budget::Selector;
 use crate::cached::meta::Meta;
 use crate::cached::{CachedReplicaSet, CachedWorkload};
@@ -32,7 +33,10 @@ impl<'a> Canary<'a> {
         replica_sets::sort(&self.sets, &fingerprint(&self.seen.spec.tree()["template"])).0
     }
 
-    pub fn facts(&self) -> CanaryDeployment {
+    /// `live` is the Deployment that it copies.
+    pub fn facts(&self, live: Option<&Value>) -> CanaryDeployment {
+        let exposed =
+            self.sets.iter().find(|set| live.and_then(|it| hide::patch(it, &set.meta)).is_some());
         let CachedWorkload { meta, spec, status, .. } = self.seen;
         let empty = |set: &&CachedReplicaSet| set.size == 0 && set.pods == 0 && set.is_observed();
         CanaryDeployment {
@@ -41,11 +45,12 @@ impl<'a> Canary<'a> {
             empty: status.observed_generation >= meta.generation && self.sets.iter().all(empty),
             available: self.sets.iter().map(|set| set.available).sum(),
             terminating: meta.deletion_timestamp.is_some(),
+            exposed: exposed.map(|set| set.meta.name.clone()),
         }
     }
 }
 
-/// The label of a Deployment that a BatchRelease has made as a canary.
+/// The label of a Deployment that a BatchRelease has made as a canary, or of its ReplicaSet.
 pub fn copied(meta: &Meta) -> Option<&str> {
     let label = meta.labels.get(CANARY_DEPLOYMENT);
     label.filter(|_| meta.annotations.contains_key(CONTROL_INFO)).map(String::as_str)
@@ -65,10 +70,12 @@ pub fn is_current(canary: &Meta, live: &Value) -> bool {
         && canary.annotations.get(CANARY_TEMPLATE) == Some(&fingerprint(&live["spec"]["template"]))
 }
 
-/// The API path that lists the canary Deployments of a Deployment.
-pub fn list_path(deployment: &Key) -> String {
-    let label = engine::label::value(&deployment.name);
-    format!("{}?labelSelector={CANARY_DEPLOYMENT}%3D{label}", collection(&deployment.namespace))
+/// The API path that lists the canary `deployments` of a Deployment, or their `replicasets`.
+pub fn list_path(deployment: &Key, plural: &str) -> String {
+    let (namespace, label) = (&deployment.namespace, engine::label::value(&deployment.name));
+    format!(
+        "/apis/apps/v1/namespaces/{namespace}/{plural}?labelSelector={CANARY_DEPLOYMENT}%3D{label}"
+    )
 }
 
 /// The API path of the Deployments of a namespace.
@@ -110,6 +117,10 @@ pub fn build<'a>(
     for map in ["annotations", "labels"].into_iter().filter(|map| patch[map].is_object()) {
         json_patch::merge(&mut spec["template"]["metadata"][map], &patch[map]);
     }
+    // With a selector of its own, it keeps a ReplicaSet that is hidden from the user's.
+    let label = engine::label::value(name);
+    spec["template"]["metadata"]["labels"][CANARY_DEPLOYMENT] = json!(label);
+    spec["selector"] = json!({"matchLabels": {CANARY_DEPLOYMENT: label}});
     exclude(&mut spec, own_sets);
     json!({
         "apiVersion": "apps/v1",
@@ -117,7 +128,7 @@ pub fn build<'a>(
         "metadata": {
             "name": format!("{prefix}-{}", &suffix[..SUFFIX]),
             "namespace": live["metadata"]["namespace"],
-            "labels": {CANARY_DEPLOYMENT: engine::label::value(name)},
+            "labels": {CANARY_DEPLOYMENT: label},
             "annotations": {CONTROL_INFO: owner.to_string(), CANARY_TEMPLATE: template},
             "finalizers": [CANARY_FINALIZER],
             "ownerReferences": [owner],
@@ -126,8 +137,8 @@ pub fn build<'a>(
     })
 }
 
-/// Keeps the user's ReplicaSets out of the canary's selector. Once a restore or `--cascade=orphan` has left the
-/// stable one without an owner, the canary would adopt it and remove all its Pods.
+/// Keeps the user's ReplicaSets out of the canary's selector, even if their template was copied from a canary. It
+/// would adopt the stable one after a restore, and remove all its Pods.
 fn exclude<'a>(spec: &mut Value, own_sets: impl Iterator<Item = &'a CachedReplicaSet>) {
     // One of the same template has the hash that the canary's is going to get.
     let template = fingerprint(&spec["template"]);
@@ -136,9 +147,8 @@ fn exclude<'a>(spec: &mut Value, own_sets: impl Iterator<Item = &'a CachedReplic
     if hashes.is_empty() {
         return;
     }
-    let mut all = spec["selector"]["matchExpressions"].as_array().cloned().unwrap_or_default();
-    all.push(json!({"key": POD_TEMPLATE_HASH, "operator": "NotIn", "values": hashes}));
-    spec["selector"]["matchExpressions"] = all.into();
+    spec["selector"]["matchExpressions"] =
+        json!([{"key": POD_TEMPLATE_HASH, "operator": "NotIn", "values": hashes}]);
 }
 
 /// The first label of `patch` with which the Pods would not match the selector of `live`, or of their
@@ -195,7 +205,7 @@ mod tests {
         let patch = json!({"labels": {"track": "canary"}, "annotations": {"note": "x"}});
         assert_eq!(
             build(&live, std::iter::empty(), &json!({}), &patch, 1)["spec"]["template"]["metadata"],
-            json!({"labels": {"app": "web", "track": "canary"}, "annotations": {"note": "x"}})
+            json!({"labels": {"app": "web", "track": "canary", CANARY_DEPLOYMENT: "web"}, "annotations": {"note": "x"}})
         );
         for (labels, expect) in [
             (json!({"track": "canary", "app": "web"}), None),

@@ -2,6 +2,7 @@
 //! Pods belong to a [canary Deployment](copy).
 
 pub mod copy;
+pub mod hide;
 
 use engine::admit::workload::UpdateMode;
 use engine::front::Style;

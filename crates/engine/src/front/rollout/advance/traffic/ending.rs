@@ -100,7 +100,10 @@ fn can_switch(cx: &Reconcile<'_>) -> bool {
 /// If a Deployment makes no headway, its canary may be in the way and has to go.
 fn is_replacing_old_pods(cx: &Reconcile<'_>) -> bool {
     let rolls = cx.workload().is_some_and(|it| it.updated_pods.create_failure.is_none());
-    rolls && !cx.is_stuck() && stable_pods(cx).stable > 0
+    // An interrupted rolling update leaves more than one old revision.
+    let mut old = cx.workload().into_iter().flat_map(|it| &it.updated_pods.others);
+    let serves = old.any(|pod| pod.ready_since.is_some() && pod.deletion.is_none());
+    rolls && !cx.is_stuck() && (serves || stable_pods(cx).stable > 0)
 }
 
 fn replicas(cx: &Reconcile<'_>) -> u32 {
