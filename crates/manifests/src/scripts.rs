@@ -2,18 +2,23 @@
 
 use engine::traffic::Split;
 use objects::traffic::Router;
-use objects::traffic::script::{Effect, NAMESPACE, Run, Scripts, Sources, config_map};
+use objects::traffic::script::{CONFIG_MAP, Effect, NAMESPACE, Run, Scripts, Sources, config_map};
 use resources::Finding;
 use serde_json::Value;
 
 use crate::object::{has_scripts, own_namespace};
 use crate::set::ManifestSet;
 
-/// Without a namespace, the ConfigMap usually lands in that of the application.
+/// The ConfigMap is not where the operator reads it. Without a namespace, it usually lands in that of the application.
 pub(crate) fn misplaced(object: &Value) -> Option<Finding> {
-    (has_scripts(object) && own_namespace(object).is_none()).then(|| {
+    let is_named = object["kind"] == "ConfigMap" && object["metadata"]["name"] == CONFIG_MAP;
+    (is_named && own_namespace(object) != Some(NAMESPACE)).then(|| {
+        let (place, verb) = match own_namespace(object) {
+            Some(other) => (format!("is in namespace {other}"), "write"),
+            None => ("has no namespace".to_owned(), "add"),
+        };
         let words = format!(
-            "has no namespace, but scripts are read only in {NAMESPACE}; add `namespace: {NAMESPACE}`"
+            "{place}, but scripts are read only in {NAMESPACE}; {verb} `namespace: {NAMESPACE}`"
         );
         Finding::warning("metadata", words)
     })

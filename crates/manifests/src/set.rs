@@ -9,8 +9,8 @@ use crate::fields;
 use crate::file::ManifestFile;
 use crate::manifest::Manifest;
 use crate::object::{
-    as_budget, covers, has_scripts, is_check, is_routing, is_traffic_routing, namespace,
-    own_namespace, routing_entries, shared_name, stored, workload_kind, workload_spec,
+    self, as_budget, covers, has_scripts, is_check, is_routing, is_traffic_routing, namespace,
+    own_namespace, routing_entries, shared_name, stored, title, workload_kind, workload_spec,
 };
 
 /// The files of one command.
@@ -104,6 +104,26 @@ impl ManifestSet {
         let stored = stored(rollout)?;
         let reference = &stored["spec"]["workloadRef"];
         self.workload(workload_kind(reference)?, namespace(rollout), reference["name"].as_str()?)
+    }
+
+    /// Says so if a Rollout's workload is missing, but one of its kind has no rollout: the name is probably wrong.
+    pub fn misnamed_workload(&self, rollout: &Value) -> Option<String> {
+        let stored = stored(rollout).filter(|_| self.workload_of(rollout).is_none())?;
+        let reference = &stored["spec"]["workloadRef"];
+        let (kind, name) = (workload_kind(reference)?, reference["name"].as_str()?);
+        let managed = self.managed();
+        let free =
+            self.objects().filter(|it| workload_kind(it) == Some(kind) && !managed.contains(it));
+        let other = title(free.min_by_key(|it| strsim::osa_distance(object::name(it), name))?);
+        let kind = kind.word();
+        Some(format!(
+            "{kind} {name:?} is not in the files, but {other:?} is; check name and namespace"
+        ))
+    }
+
+    /// The workloads that a Rollout or BatchRelease names.
+    pub(crate) fn managed(&self) -> Vec<&Value> {
+        self.objects().filter_map(|it| Some(&self.workload_of(it)?.object)).collect()
     }
 
     /// The budgets that select the Pods of a workload or StatefulsetRollout.

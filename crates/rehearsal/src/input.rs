@@ -43,14 +43,11 @@ impl Rehearsal {
         let subject = Subject::of(front, &rollout.object).map_err(|why| Error::at(rollout, why))?;
         let files = Files::sort(&subject, all, None);
         let Some(owner) = files.template_owner(&subject) else {
-            return Err(Error::at(
-                rollout,
-                format!(
-                    "its workload {} is not in the files; add it, or use the cluster's with `sluice \
-                 rehearse NAME -f FILE`",
-                    subject.workload_title()
-                ),
-            ));
+            let why = all.misnamed_workload(&rollout.object).unwrap_or_else(|| {
+                format!("its workload {} is not in the files; add it", subject.workload_title())
+            });
+            let words = format!("{why}, or use the cluster's with `sluice rehearse NAME -f FILE`");
+            return Err(Error::at(rollout, words));
         };
         let replicas = options.replicas.unwrap_or_else(|| size(&as_workload(&owner.object)));
         let neighbours = files.neighbours.iter().map(|it| u64::from(size(&it.object))).sum();

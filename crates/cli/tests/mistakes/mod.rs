@@ -42,7 +42,18 @@ fn a_near_miss_names_what_was_meant() {
 }
 
 #[test]
+fn a_misnamed_workload_is_not_called_missing() {
+    let text = PREVIEW.replace("    name: billing", "    name: biling");
+    for (command, code) in [("lint", 0), ("plan", 1), ("rehearse", 2)] {
+        let said = check(command, &text, code, "billing\" is; check name and namespace");
+        assert!(!said.contains("--replicas"), "{said}");
+    }
+}
+
+#[test]
 fn scripts_need_their_namespace() {
+    let text = SCRIPT.replace("namespace: kruise-rollout", "namespace: sluice-system");
+    check("lint", &text, 0, "is in namespace sluice-system, but scripts are read only in");
     let text = SCRIPT.replace("  namespace: kruise-rollout\n", "");
     check("lint", &text, 0, "add `namespace: kruise-rollout`");
 }

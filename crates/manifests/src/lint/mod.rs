@@ -18,7 +18,7 @@ use resources::{Finding, FindingKind};
 use serde_json::Value;
 
 pub use self::report::{LintReport, LocatedFinding};
-use crate::object::{is_budget, is_check, resource, stored, title, workload_kind};
+use crate::object::{is_budget, is_check, resource, stored, workload_kind};
 use crate::set::ManifestSet;
 use crate::{fields, scripts};
 
@@ -26,8 +26,7 @@ use crate::{fields, scripts};
 pub fn lint(set: &ManifestSet, run_script: Run) -> LintReport {
     let claims =
         set.objects().filter(|it| it["kind"] == "Rollout").filter_map(WorkloadClaim::of).collect();
-    let managed = set.objects().filter_map(|it| Some(&set.workload_of(it)?.object)).collect();
-    let linter = Linter { set, claims, managed, run_script };
+    let linter = Linter { set, claims, managed: set.managed(), run_script };
     let mut report = LintReport::default();
     for file in set.files() {
         if let Some(services) = file.services {
@@ -101,7 +100,7 @@ impl Linter<'_> {
         {
             match workload {
                 Some(workload) => findings.extend(steps::check(object, &stored, workload)),
-                None => findings.extend(self.misnamed(object, &stored["spec"]["workloadRef"])),
+                None => findings.extend(self.misnamed(object)),
             }
             findings.extend(routes::check(&stored, self.set, self.run_script, effects));
             findings.extend(annotations::check(&stored));
@@ -142,20 +141,12 @@ impl Linter<'_> {
         budgets::block(kind, &self.set.budgets_of(object)).map(|why| Finding::warning(path, why))
     }
 
-    /// A Rollout's workload is missing. If one of its kind has no rollout, the name is probably wrong.
-    fn misnamed(&self, rollout: &Value, reference: &Value) -> Option<Finding> {
-        let kind = workload_kind(reference)?;
-        let other = self
-            .set
-            .objects()
-            .find(|it| workload_kind(it) == Some(kind) && !self.managed.contains(it))?;
+    fn misnamed(&self, rollout: &Value) -> Option<Finding> {
         let path = if rollout["spec"]["objectRef"].is_null() {
             "spec.workloadRef"
         } else {
             "spec.objectRef"
         };
-        let (kind, name, other) = (kind.word(), &reference["name"], title(other));
-        let message = format!("{kind} {name} is not in the files, but {other:?} is");
-        Some(Finding::warning(path, message).with_action("check name and namespace"))
+        Some(Finding::warning(path, self.set.misnamed_workload(rollout)?))
     }
 }

@@ -383,7 +383,9 @@ fn what_the_operator_looks_up_is_found_in_the_files() {
             &with(if rest == scripts { ", namespace: kruise-rollout" } else { "" }),
             &[words, if is_refused { "1 error, 0 warnings" } else { "0 errors, 1 warning" }],
         );
-        if rest != class {
+        if rest == scripts {
+            check(&with(", namespace: elsewhere"), &["are read only in", "0 errors, 1 warning"]);
+        } else if rest != class {
             check(&with(", namespace: elsewhere"), &["0 errors, 0 warnings"]);
         }
     }

@@ -11,7 +11,7 @@ pub(super) async fn compare(
     rollout: &Value,
     written: &mut Value,
 ) -> Option<String> {
-    let live = rollout::in_cluster(session, rollout).await.ok()??;
+    let live = rollout::in_cluster(session, rollout, None).await.ok()??;
     written["status"] = live["status"].clone();
     let accepted = caveat::accepts_lost_nodes([rollout, written], None);
     caveat::unheld_change(

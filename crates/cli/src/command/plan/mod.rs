@@ -192,16 +192,19 @@ async fn of_manifest(
         }
         None if flags.replicas.is_some() => None,
         None => {
+            let misnamed = set.misnamed_workload(&stored).map(|it| format!("rollout {name}: {it}"));
             let session = flags.connection.open().await.map_err(|failure| {
-                Failure::Failed(format!(
-                    "rollout {name}: its workload is not in the files, and no cluster has it: give \
-                     --replicas NUMBER ({failure})"
-                ))
+                Failure::Failed(misnamed.clone().unwrap_or_else(|| {
+                    format!(
+                        "rollout {name}: its workload is not in the files, and no cluster has it: \
+                         give --replicas NUMBER ({failure})"
+                    )
+                }))
             })?;
             let session = in_namespace(flags, rollout, session)?;
             set = Cow::Owned(set.into_owned().in_namespace(&session.namespace));
             stored["metadata"]["namespace"] = session.namespace.as_str().into();
-            rollout::in_cluster(cluster.insert(session), &stored).await?
+            rollout::in_cluster(cluster.insert(session), &stored, misnamed).await?
         }
     };
     let budgets = workload.as_ref().map(|it| set.budgets_of(it)).unwrap_or_default();

@@ -127,19 +127,21 @@ struct PlannedStep {
     which: String,
 }
 
-/// The workload of a Rollout that is not stored.
+/// The workload of a Rollout that is not stored. `misnamed` is the likelier reason if it is missing.
 pub(super) async fn in_cluster(
     session: &Session,
     rollout: &Value,
+    misnamed: Option<String>,
 ) -> Result<Option<Value>, Failure> {
     let reference = reference(rollout)?;
     let found = verbs::find::workload(session, &session.namespace, &reference).await?;
     if found.is_none() {
         let (kind, name) = (kind::named(&reference), &reference.name);
-        return Err(Failure::NotFound(format!(
+        let missing = format!(
             "{kind} {}/{name} is neither in the file nor in the cluster: give --replicas NUMBER",
             session.namespace
-        )));
+        );
+        return Err(Failure::NotFound(misnamed.unwrap_or(missing)));
     }
     Ok(found)
 }
