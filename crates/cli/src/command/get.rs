@@ -273,6 +273,33 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
+    async fn pods_that_start_normally_raise_no_alarm() {
+        use view::pod::PodHealth::{Pending, Starting, Trouble};
+        let mut workload = fakeapi::web::deployment_done();
+        workload["status"]["readyReplicas"] = 0.into();
+        let session = FakeApi::in_steps_with(&fakeapi::web::healthy("True"), &workload).session();
+        let found =
+            verbs::find::find(&session, &verbs::name::object("web").unwrap()).await.unwrap();
+        let mut view = AnyView::read(&session, &found).await.unwrap();
+        let now = noon().now();
+        for (state, age, restarts, phase) in [
+            (Pending, 1, None, "◌ Unready"),
+            (Starting, 59, None, "◌ Unready"),
+            (Starting, 60, None, "✖ Unready"),
+            (Starting, 5, Some(1), "✖ Unready"),
+            (Trouble("ErrImagePull".into()), 5, None, "✖ Unready"),
+        ] {
+            let AnyView::Rollout(rollout) = &mut view else { panic!("web is a Rollout") };
+            for pod in rollout.revisions.iter_mut().flat_map(|it| &mut it.pods) {
+                (pod.state, pod.restarts) = (state.clone(), restarts);
+                pod.created = now - jiff::SignedDuration::from_secs(age);
+            }
+            let text = render(&view, crate::show::paint::Paint { on: false }, 100, now, false);
+            assert_eq!(text.matches(phase).count(), 2, "{text}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
     async fn warnings_are_shown() {
         crate::testing::check_warnings(async |session, out| {
             show(session, &flags(&["web"]), out, &noon()).await

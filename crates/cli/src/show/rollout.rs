@@ -8,9 +8,7 @@ use view::Activity;
 use super::paint::Paint;
 use super::steps::table;
 use super::table::{Cell, pairs, toned};
-use super::tree::{
-    Root, branches, describe_budget, last_lines, rule_lines, unless_restarted, versions,
-};
+use super::tree::{Root, branches, describe_budget, last_lines, rule_lines, versions};
 use super::{diagnosis, mark, step_check};
 
 /// The whole picture; sentences are folded to `room` characters, columns are not.
@@ -22,7 +20,7 @@ pub(crate) fn tree(
     wide: bool,
 ) -> String {
     let all = &view.summary;
-    let (mark, tone) = unless_restarted(mark::of(all), &view.revisions);
+    let (mark, tone) = mark::with_pods(all, &view.revisions, now);
     let root = Root {
         name: &all.name,
         state: toned(tone, format!("{mark} {}", all.phase_word())),
@@ -44,7 +42,7 @@ pub(crate) fn tree(
 /// The lines above the tree.
 pub(crate) fn header(view: &RolloutView, paint: Paint, room: usize, now: Timestamp) -> String {
     let all = &view.summary;
-    let (mark, tone) = unless_restarted(mark::of(all), &view.revisions);
+    let (mark, tone) = mark::with_pods(all, &view.revisions, now);
     let mut state = format!("{mark} {}", all.phase_word());
     if all.observed_generation < all.generation && !all.phase.is_empty() {
         state.push_str(&format!(

@@ -32,7 +32,7 @@ pub(crate) fn tree(
 ) -> String {
     let trunk = view.statefulset.as_ref().map(|set| ("StatefulSet", set.as_str()));
     let all = &view.summary;
-    let (mark, tone) = unless_restarted(super::mark::of(all), &view.revisions);
+    let (mark, tone) = super::mark::with_pods(all, &view.revisions, now);
     let root = Root {
         name: &all.name,
         state: toned(tone, format!("{mark} {}", all.phase)),
@@ -42,19 +42,6 @@ pub(crate) fn tree(
     };
     let branches = branches(root, trunk, &view.revisions, paint, now, wide);
     format!("{}\n{branches}", header(view, paint, room, now))
-}
-
-/// Takes a rollout's tick away while one of its Pods has not stayed ready since a restart.
-pub(super) fn unless_restarted(
-    mark: (&'static str, Tone),
-    revisions: &[RevisionView],
-) -> (&'static str, Tone) {
-    let mut pods = revisions.iter().flat_map(|revision| &revision.pods);
-    if mark.1 == Tone::Good && pods.any(|pod| pod.state == PodHealth::Restarted) {
-        ("!", Tone::Busy)
-    } else {
-        mark
-    }
 }
 
 /// The rollout at the top of a tree.
@@ -109,7 +96,7 @@ pub(crate) fn header(
     now: Timestamp,
 ) -> String {
     let all = &view.summary;
-    let (mark, tone) = unless_restarted(super::mark::of(all), &view.revisions);
+    let (mark, tone) = super::mark::with_pods(all, &view.revisions, now);
     let state = if all.current {
         format!("{mark} {}", all.phase)
     } else {

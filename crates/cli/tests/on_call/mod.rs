@@ -284,7 +284,8 @@ async fn a_fix_waits_behind_pods_that_are_down() {
         let down = json!({"status": {"conditions": [{"type": "Ready", "status": "False"}]}});
         shell.patch(&format!("{PODS}/{pod}/status"), &down).await;
     }
-    shell.shows(&["✖ Unready", "Pod web-0 is not ready"]).await;
+    // The mark depends on the age of the Pods.
+    shell.shows(&[" Unready\n", "Pod web-0 is not ready"]).await;
     shell.patch(STATEFULSET, &image("v2")).await;
     shell.paste(&shell.shows(&["UnhealthyPodsHoldBudget", "whose Pods are down"]).await, 0);
     shell.paste(&shell.shows(&["an approval of step 1"]).await, 0);

@@ -40,7 +40,7 @@ fn outside_of_a_release_the_phase_says_it_and_the_mark_of_the_workload() {
     check(&healthy("True"), &free, &RolloutState::Healthy);
     check(&healthy("True"), &held, &RolloutState::Held);
     check(&at(""), &free, &RolloutState::Unseen);
-    check(&at("Initial"), &free, &RolloutState::NoWorkload);
+    check(&at("Initial"), &free, &RolloutState::Unseen);
     check(&at("Disabling"), &held, &RolloutState::Leaving);
     check(&at("Terminating"), &held, &RolloutState::Leaving);
     check(&at("Disabled"), &free, &RolloutState::Disabled);
@@ -48,4 +48,6 @@ fn outside_of_a_release_the_phase_says_it_and_the_mark_of_the_workload() {
     let missing = json!({"type": "WorkloadFound", "status": "False"});
     let gone = rollout_at(&json!({"conditions": [missing]}), &json!({}));
     check(&gone, &Value::Null, &RolloutState::NoWorkload);
+    let never = rollout_at(&json!({"phase": "Initial", "conditions": [missing]}), &json!({}));
+    check(&never, &Value::Null, &RolloutState::NoWorkload);
 }

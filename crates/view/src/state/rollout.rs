@@ -35,6 +35,13 @@ impl RolloutState {
             None => Self::Unseen,
             Some(Phase::Healthy) if holds && workload.is_some_and(has_ended) => Self::Held,
             Some(Phase::Healthy) if holds => Self::Rejected,
+            // Every new Rollout passes through this phase.
+            Some(Phase::Initial)
+                if workload.is_some()
+                    && status.conditions.get(ConditionKind::WorkloadFound).is_none() =>
+            {
+                Self::Unseen
+            }
             Some(Phase::Initial) => Self::NoWorkload,
             // The status is stale after an abort without the operator.
             Some(Phase::Healthy | Phase::Progressing) if workload.is_some_and(is_aborted) => {
