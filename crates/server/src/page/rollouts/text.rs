@@ -143,7 +143,17 @@ impl DetailText for RolloutDetail {
 
     fn reasons(&self) -> String {
         let cause = self.cause.iter().map(|cause| sentence(cause, &self.row.workload));
-        cause.fold(self.row.explanation(), |text, cause| format!("{text} {cause}"))
+        let row = &self.row;
+        let mut text = row.explanation();
+        if row.activity == Activity::Approval && row.has_pods() {
+            // "On 4 of 4 Pods" would sound as if the old ones were gone.
+            if self.style.is_some() {
+                let pods = row.updated.counted("Pod");
+                text = format!("{} is on {pods} beside the old ones.", row.version);
+            }
+            text.extend(self.traffic.iter().map(|it| format!(" Traffic to the new Pods: {it}.")));
+        }
+        cause.fold(text, |text, cause| format!("{text} {cause}"))
     }
 
     fn action_label(&self, offer: &RolloutOffer) -> String {

@@ -144,6 +144,7 @@ async fn the_page_has_the_style_and_the_traffic() {
     let html = page_with(&site, WEB, "Waits for approval at step 1 of 1").await;
     // The cluster has no IngressClass.
     for text in [
+        "v2 is on 2 Pods beside the old ones. Traffic to the new Pods: 10% (unverified).",
         "<dd>blue-green</dd>",
         "<dd>to the new Pods: 10% (unverified)</dd>",
         "ingress/web (Ingress class nginx)</dd>",
