@@ -72,7 +72,9 @@ impl Revision {
 
 /// `revision 1 (v1, web:v1)`.
 pub(crate) fn describe(revision: &Revision) -> String {
-    format!("revision {} ({}, {})", revision.number, revision.version, revision.image)
+    let Revision { number, version, image, .. } = revision;
+    let comma = if version.is_empty() { "" } else { ", " };
+    format!("revision {number} ({version}{comma}{image})")
 }
 
 #[cfg(test)]
@@ -94,6 +96,9 @@ mod tests {
             assert_eq!(revision.is_called(word), expect, "{word}");
         }
         assert_eq!((revision.number, revision.version.as_str()), (2, "v2"));
+        let untagged =
+            Revision { version: String::new(), image: "agent".into(), ..revision.clone() };
+        assert_eq!(describe(&untagged), "revision 2 (agent)");
         assert_eq!(
             revision.template,
             json!({"metadata": {}, "spec": {"containers": [{"image": "agent:v2"}]}})
