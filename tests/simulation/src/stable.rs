@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use simcluster::behaviour::View;
-use simcluster::object::{PODS, label};
+use simcluster::object::{PODS, REPLICASETS, label};
 use simcluster::server::Server;
 
-use crate::pods::{NAMESPACE, is_ready, rollout};
+use crate::pods::{NAMESPACE, image, is_ready, rollout};
 
 /// The revision labels of all Pods that were seen ready.
 #[derive(Debug, Default)]
@@ -21,6 +21,15 @@ impl ReadyRevisions {
                 let unseen = label(pod, name).filter(|it| !self.0.contains(*it));
                 self.0.extend(unseen.map(str::to_owned));
             }
+        }
+        // A Deployment runs its canary's version under another label.
+        let sets = || view.list(&REPLICASETS, Some(NAMESPACE));
+        let canaries =
+            sets().filter(|it| label(it, "rollouts.kruise.io/canary-deployment").is_some());
+        for canary in canaries.filter(|it| it["status"]["readyReplicas"].as_u64() > Some(0)) {
+            let version = image(&canary["spec"]["template"]["spec"]);
+            let same = sets().filter(|it| image(&it["spec"]["template"]["spec"]) == version);
+            self.0.extend(same.filter_map(|it| label(it, "pod-template-hash")).map(str::to_owned));
         }
         let finished = rollout(&*view)?["status"]["history"]["finished"].as_array()?;
         // A CloneSet's revisions go by the end of the label.
