@@ -62,20 +62,17 @@ impl Endpoints {
 }
 
 impl EffectiveShare {
-    /// The share of the entry that is furthest from `wanted`. Too much is worse than too little.
-    pub(crate) fn worst(
-        network: &Network,
-        wanted: Option<Split>,
-        side_of: impl Fn(&str) -> Side,
-    ) -> Self {
-        let wanted = wanted.unwrap_or(Split::CLOSED);
-        let each = network.each().map(|entry| Self::of(entry, &side_of));
-        let unverified = each.clone().any(|it| it.unverified);
-        let worst = each.max_by_key(|it| {
-            let distance = (it.updated > wanted.percent(), it.updated.abs_diff(wanted.percent()));
-            (it.failing, it.abandoned, distance, it.falls_short(wanted), it.other_workloads)
-        });
-        Self { unverified, ..worst.unwrap_or_default() }
+    /// What to report of two entries: the worse of each field, so that neither hides what the other sends.
+    pub(crate) fn merge(self, other: Self) -> Self {
+        Self {
+            updated: self.updated.max(other.updated),
+            stable: self.stable.min(other.stable),
+            abandoned: self.abandoned.max(other.abandoned),
+            other_workloads: self.other_workloads.max(other.other_workloads),
+            failing: self.failing.max(other.failing),
+            matches_of: self.matches_of.max(other.matches_of),
+            unverified: self.unverified || other.unverified,
+        }
     }
 
     /// The share that follows from one entry's objects. `side_of` takes a value of the revision label.

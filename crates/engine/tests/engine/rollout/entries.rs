@@ -8,7 +8,7 @@ use super::fixture::*;
 use super::traffic::{message, network, roll_back, shared};
 
 /// At 5%, with a second Service that is like the first but for `change`.
-fn with_second(change: impl FnOnce(&mut Network)) -> World {
+pub(super) fn with_second(change: impl FnOnce(&mut Network)) -> World {
     let mut world = shared(1, 5);
     let (first, mut second) = (network(&mut world).clone(), network(&mut world).clone());
     change(&mut second);
@@ -24,14 +24,23 @@ fn next_routing(world: &World) -> Routing {
 }
 
 #[test]
-fn the_entry_that_is_off_makes_the_share_and_is_named() {
-    for (split, updated) in [(None, 0), (Some(Split::share(40)), 40)] {
+fn the_largest_share_is_shown_and_the_entry_that_is_off_is_named() {
+    for (split, updated, least) in [(None, 5, 0), (Some(Split::share(40)), 40, 5)] {
         let world = with_second(|it| (it.found.split, it.in_sync) = (split, false));
         let decision = decide(&world, now());
         assert_eq!(decision.status.share.unwrap().updated, updated);
-        assert!(message(&decision.status, TrafficDiverged).contains("admin"));
+        let said = message(&decision.status, TrafficDiverged);
+        let both = format!("get {updated}% of the requests by one entry and {least}% by another");
+        assert!(said.contains(&both) && said.contains("admin"), "{said}");
         assert!(matches!(decision.action, Some(Action::Route(entries, _)) if entries.len() == 2));
     }
+}
+
+#[test]
+fn an_entry_that_fails_hides_no_share() {
+    let world = with_second(|it| (it.stable_pods, it.found) = Default::default());
+    let share = decide(&world, now()).status.share.unwrap();
+    assert_eq!((share.updated, share.stable, share.failing), (5, 0, 100));
 }
 
 #[test]

@@ -43,6 +43,8 @@ fn observed(cx: &Reconcile<'_>) -> Option<Routing> {
     Some(match share.updated {
         _ if found.pin.is_none() && !splits => Routing::Even,
         0 if share.matches_of.is_some() => Routing::Matched,
+        // The old Pods still get the requests of another entry.
+        100 if share::of_entries(cx)?.iter().any(|it| it.stable > 0) => Routing::Weighted(99),
         percent => Routing::Weighted(percent),
     })
 }

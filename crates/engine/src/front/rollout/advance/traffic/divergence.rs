@@ -18,16 +18,16 @@ pub(crate) fn block(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
 /// The reason and message of the condition `TrafficDiverged`.
 pub(crate) fn divergence(cx: &Reconcile<'_>) -> Option<(Reason, String)> {
     let (workload, index) = plan::current(cx)?;
-    let (split, share) = (plan::planned(cx, index)?, share::comparable(cx, workload)?);
-    let diverges = share.exceeds(split) || (is_due(cx, split) && share.falls_short(split));
-    if !diverges {
+    let (split, each) = (plan::planned(cx, index)?, share::comparable(cx, workload));
+    if !each.iter().any(|it| it.exceeds(split) || (is_due(cx, split) && it.falls_short(split))) {
         return None;
     }
+    let (share, least) = (share::effective(cx)?, each.iter().map(|it| it.updated).min()?);
     let (reason, why) = problem(cx).unwrap_or_else(|| {
         let why = cx.explain(cause(cx, workload, index, share));
         (why.reason(), why.to_string())
     });
-    Some((reason, format!("{}: {why}", numbers(share, split, index))))
+    Some((reason, format!("{}: {why}", numbers(share, least, split, index))))
 }
 
 /// Whether the step should have its share by now. Until then, less is no divergence.
@@ -82,15 +82,18 @@ fn is_undone(cx: &Reconcile<'_>) -> bool {
     was_applied && cx.routes.has_drifted()
 }
 
-/// `the new Pods get 62% of the requests, and step 1 asks for 5%`.
-fn numbers(share: EffectiveShare, split: Split, index: u32) -> String {
+/// `the new Pods get 62% of the requests, and step 1 asks for 5%`. `least` is what they get by the entry
+/// that sends the fewest.
+fn numbers(share: EffectiveShare, least: u8, split: Split, index: u32) -> String {
     let others =
         [(share.abandoned, "reach an abandoned revision"), (share.failing, "reach no Pod")];
     let others =
         others.iter().filter(|it| it.0 > 0).map(|(part, what)| format!(", {part}% {what}"));
     let asked = split.weight.map_or("only those that match".to_owned(), |it| format!("{it}%"));
     let (updated, others) = (share.updated, others.collect::<Vec<_>>().concat());
-    format!(
-        "the new Pods get {updated}% of the requests{others}, and step {index} asks for {asked}"
-    )
+    let got = match least < updated {
+        true => format!("{updated}% of the requests by one entry and {least}% by another"),
+        false => format!("{updated}% of the requests"),
+    };
+    format!("the new Pods get {got}{others}, and step {index} asks for {asked}")
 }

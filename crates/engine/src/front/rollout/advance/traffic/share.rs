@@ -7,8 +7,13 @@ use crate::front::rollout::{ConditionKind, Phase, Reconcile, Stage, StepState, W
 use crate::label;
 use crate::traffic::{EffectiveShare, Side};
 
-/// `None` where the objects cannot be seen.
+/// That of all entries together.
 pub(super) fn effective(cx: &Reconcile<'_>) -> Option<EffectiveShare> {
+    of_entries(cx)?.into_iter().reduce(EffectiveShare::merge)
+}
+
+/// That of each entry; `None` where the objects cannot be seen.
+pub(super) fn of_entries(cx: &Reconcile<'_>) -> Option<Vec<EffectiveShare>> {
     let network = cx.world.network.as_ref().filter(|it| !it.blind)?;
     let (canary, stable) = (cx.status.canary.as_ref()?, stable_revision(cx));
     let released = cx.workload().filter(|it| !change::changed(cx, it));
@@ -21,7 +26,7 @@ pub(super) fn effective(cx: &Reconcile<'_>) -> Option<EffectiveShare> {
         takes_over && older.all(|pod| pod.revision != label)
     };
     let rolls_back = cx.stage() == Stage::Cancelling;
-    Some(EffectiveShare::worst(network, cx.routes.routing().split, |pods| {
+    let side_of = |pods: &str| {
         if label::is_of_revision(pods, stable) {
             Side::Stable
         } else if !rolls_back && (pods == updated || Some(pods) == own || is_of_canary(pods)) {
@@ -29,20 +34,21 @@ pub(super) fn effective(cx: &Reconcile<'_>) -> Option<EffectiveShare> {
         } else {
             Side::Abandoned
         }
-    }))
+    };
+    Some(network.each().map(|entry| EffectiveShare::of(entry, side_of)).collect())
 }
 
-/// The share to hold against a step's. A release of the stable revision under a new id has none.
-pub(super) fn comparable(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> Option<EffectiveShare> {
+/// The shares to hold against a step's. A release of the stable revision under a new id has none.
+pub(super) fn comparable(cx: &Reconcile<'_>, workload: &WorkloadSummary) -> Vec<EffectiveShare> {
     let is_stable = label::is_of_revision(&workload.pod_template_hash, stable_revision(cx));
-    effective(cx).filter(|_| !is_stable && workload.replicas > 0)
+    of_entries(cx).filter(|_| !is_stable && workload.replicas > 0).unwrap_or_default()
 }
 
 /// Whether the objects make requests flow as the step says. A step without two sides waits for nothing.
 pub(crate) fn is_in_effect(cx: &Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> bool {
     let Some(split) = plan::wanted(cx, workload, index) else { return true };
     cx.world.network.as_ref().is_some_and(|it| !it.blind)
-        && comparable(cx, workload).is_none_or(|it| !it.exceeds(split) && !it.falls_short(split))
+        && comparable(cx, workload).iter().all(|it| !it.exceeds(split) && !it.falls_short(split))
 }
 
 /// Once the share is in effect again, adds the time without it to the step's pause. Starting over instead would
