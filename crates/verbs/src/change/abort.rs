@@ -20,7 +20,7 @@ use crate::diagnosis::delete_unready;
 use crate::facts::StatefulsetRolloutFacts;
 use crate::facts::any::unsupported;
 use crate::facts::revision::{Revision, describe};
-use crate::facts::rollout::RolloutFacts;
+use crate::facts::rollout::{RolloutFacts, workload_title};
 use crate::facts::workload::WorkloadFacts;
 use crate::find::FoundRollout;
 use crate::read::decoded;
@@ -28,24 +28,50 @@ use crate::{RefusalReason, Session, VerbError, group, patch};
 
 const ALREADY: &str = "is already rolling back to the stable revision";
 
+/// The edit, and whether routes were restored in the place of one.
 pub(super) async fn decide(
     session: &Session,
     found: &FoundRollout,
     operator_down: bool,
-) -> Result<Edit, VerbError> {
+) -> Result<(Edit, bool), VerbError> {
     let raw = found.raw.clone();
     match found.front {
         Front::StatefulsetRollout => {
-            of_statefulset_rollout(found, &StatefulsetRolloutFacts::fetch(session, raw).await?)
+            let facts = StatefulsetRolloutFacts::fetch(session, raw).await?;
+            Ok((of_statefulset_rollout(found, &facts)?, false))
         }
         Front::Rollout => {
             let facts = RolloutFacts::fetch(session, raw).await?;
-            let edit = of_rollout(found, &facts, operator_down)?;
+            let only_routes = facts.workload.is_none() && traffic::is_routed(found, &facts.rollout);
+            let edit = match only_routes {
+                true => without_workload(found, &facts, operator_down)?,
+                false => of_rollout(found, &facts, operator_down)?,
+            };
             prepare(session, found, &facts, operator_down).await?;
-            Ok(edit)
+            Ok((edit, only_routes))
         }
         Front::BatchRelease | Front::TrafficRouting => unsupported(found),
     }
+}
+
+/// A pin that outlasts its workload would keep all requests from one that is created again.
+fn without_workload(
+    found: &FoundRollout,
+    facts: &RolloutFacts,
+    operator_down: bool,
+) -> Result<Edit, VerbError> {
+    let missing = format!("cannot roll back: {} does not exist", workload_title(&facts.rollout));
+    if operator_down {
+        return Ok(Edit::none(format!(
+            "{missing}. The operator does not answer, so the Services and routes are restored; Pods \
+             that are left get requests whatever their version"
+        )));
+    }
+    let message = format!(
+        "{missing}. The operator restores the Services and routes once no Pod is behind them, or when \
+         you set spec.disabled. If it has just stopped, abort again when its Lease has expired"
+    );
+    found.refuse(RefusalReason::NoWorkload, &message)
 }
 
 /// What comes before the write of an abort.
@@ -55,9 +81,12 @@ pub(super) async fn prepare(
     facts: &RolloutFacts,
     operator_down: bool,
 ) -> Result<(), VerbError> {
-    if let Some(workload) = facts.workload.as_ref().filter(|_| operator_down) {
-        super::shared_routing::leave(session, found, &facts.rollout).await?;
-        traffic::withdraw(session, found, facts).await?;
+    if !operator_down {
+        return Ok(());
+    }
+    super::shared_routing::leave(session, found, &facts.rollout).await?;
+    traffic::withdraw(session, found, facts).await?;
+    if let Some(workload) = &facts.workload {
         // An abort must not fail because its user may not patch ReplicaSets.
         let lowering = lower_superseded(session, workload);
         let _ = tokio::time::timeout(Duration::from_secs(5), lowering).await;

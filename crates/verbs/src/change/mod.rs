@@ -137,6 +137,7 @@ async fn attempt(
         RolloutVerb::Restart => rejection::refuse_restart(&found, held)?,
         _ => rejection::refuse(&found, held)?,
     }
+    let mut restored_routes = false;
     let (action, mut change) = match *verb {
         RolloutVerb::Approve { step } => {
             let check = checks::current(&found)?;
@@ -147,7 +148,11 @@ async fn attempt(
         }
         RolloutVerb::Pause => ("pause", pause::decide(&found)?),
         RolloutVerb::Resume => ("resume", resume::decide(&found)?),
-        RolloutVerb::Abort => ("abort", abort::decide(session, &found, operator_down).await?),
+        RolloutVerb::Abort => {
+            let (edit, restored) = abort::decide(session, &found, operator_down).await?;
+            restored_routes = restored;
+            ("abort", edit)
+        }
         RolloutVerb::Restart => ("restart", restart::decide(session, &found, session.now()).await?),
         RolloutVerb::Retry { seed } => {
             let workload = retry::workload(session, &found).await?;
@@ -182,7 +187,7 @@ async fn attempt(
         namespace: found.namespace,
         name: found.name,
         action,
-        changed: !change.writes.is_empty(),
+        changed: restored_routes || !change.writes.is_empty(),
         generation: written["metadata"]["generation"].as_i64().unwrap_or(0),
         message: change.message,
     })

@@ -24,6 +24,11 @@ use crate::{Session, VerbError};
 /// For how many seconds a kept pin waits for the aborted Pods to go.
 const PIN_PATIENCE: u32 = 30;
 
+/// Whether the release has Services or routes to restore, its own or a TrafficRouting's.
+pub(super) fn is_routed(found: &FoundRollout, rollout: &Rollout) -> bool {
+    recorded(rollout).is_some() || super::shared_routing::joined(found, rollout).is_some()
+}
+
 /// The permissions without which [`withdraw`] stops an abort.
 pub(super) fn needs(found: &FoundRollout, rollout: &Rollout) -> Vec<Permission> {
     let shared = super::shared_routing::joined(found, rollout);

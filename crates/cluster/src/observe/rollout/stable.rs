@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use engine::front::rollout::{ConditionKind, Evidence, Phase, Status, StepState};
+use objects::rollback::is_called;
 use objects::workload::{Reader, Snapshot, WorkloadCounts};
 
 use super::marks;
@@ -25,6 +26,7 @@ pub(super) fn read(
         && counted.stable_is_guessed
         && counted.old > 0
         && sole.is_none();
+    evidence.stable_is_gone = counted.old == 0 && recorded.is_some_and(|it| is_gone(snapshot, it));
     // A StatefulSet does not finish an update while a Pod is stranded.
     let outdated = status.history.is_outdated(&counted.stable);
     if status.condition(ConditionKind::StableRevisionKnown).is_some() {
@@ -52,6 +54,15 @@ fn of_release(status: &Status) -> Option<&str> {
         && canary.finalising.is_none()
         && canary.state != StepState::Completed;
     Some(canary.stable_revision.as_str()).filter(|stable| under_way && !stable.is_empty())
+}
+
+/// The workload's status has to agree, because its watch may be ahead of the one that shows an adoption.
+fn is_gone(snapshot: &Snapshot<'_>, revision: &str) -> bool {
+    let sets = snapshot.sets.iter().map(|it| (&it.meta.name, it.hash()));
+    let revisions = snapshot.revisions.iter().map(|it| (&it.meta.name, it.hash()));
+    let status = &snapshot.seen.status;
+    status.replicas <= status.updated_replicas
+        && !sets.chain(revisions).any(|(name, hash)| is_called(name, hash, revision))
 }
 
 /// The revisions of the Pods that are not terminating, and whether most of each are ready.

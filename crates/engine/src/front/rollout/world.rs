@@ -95,6 +95,8 @@ pub struct Evidence {
     pub running: BTreeMap<String, bool>,
     /// An earlier release has left Pods on several revisions, and the workload does not say which is stable.
     pub ambiguous: bool,
+    /// The workload has neither old Pods nor the release's stable revision.
+    pub stable_is_gone: bool,
     /// The BatchRelease is a copy of the Rollout's own, restored without its owner reference.
     pub copied_release: bool,
 }

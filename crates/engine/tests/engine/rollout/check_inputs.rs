@@ -5,10 +5,11 @@ use engine::analysis::{
     Verdict,
 };
 use engine::checks::{CheckStatus, Reading, Watch};
-use engine::front::rollout::{StepState, World, decide};
+use engine::front::rollout::{Action, StepState, World, decide};
 use engine::traffic::Split;
 use engine::world::{Pod, Restart};
 
+use super::entries::with_second;
 use super::fixture::{ago, canary, now, set, waiting};
 use super::health::with_pod;
 use super::traffic::{network, shared};
@@ -66,6 +67,25 @@ fn a_routing_that_diverges_passes_nothing_and_starts_over_unless_it_is_soon_back
         network(&mut world).found.split = Some(Split::share(5));
         assert_eq!(traffic(&mut world, back), Some((Routing::Weighted(5), Some(ago(-since)))));
     }
+}
+
+#[test]
+fn a_side_that_gets_requests_by_any_entry_is_not_idle() {
+    for (split, percent) in [(None, 5), (Some(Split::share(100)), 99)] {
+        let mut world = checked(with_second(|it| it.found.split = split));
+        let traffic = step(&mut world, 0).traffic.unwrap();
+        assert_eq!((traffic.routing, traffic.since), (Routing::Weighted(percent), None));
+    }
+}
+
+#[test]
+fn a_failed_version_is_not_completed_by_creating_its_workload_again() {
+    let mut world = checked(waiting(1));
+    step(&mut world, 0);
+    report(&mut world, look(&[("cpu", Verdict::Failed, Reason::BeyondLimit)]));
+    world.evidence.stable_is_gone = true;
+    set(&mut world, |it| (it.marked, it.old, it.updated) = (false, 0, it.replicas));
+    assert_eq!(decide(&world, now()).action, Some(Action::Hold));
 }
 
 #[test]

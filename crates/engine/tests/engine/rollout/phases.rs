@@ -148,6 +148,23 @@ fn a_change_that_no_webhook_held_is_held_late_and_told() {
 }
 
 #[test]
+fn only_an_unmarked_workload_that_has_pods_and_no_way_back_skips_its_steps() {
+    for (case, marked, stable_is_gone, updated, skips) in [
+        ("created again", false, true, 5, true),
+        ("restored without its revisions", true, true, 5, false),
+        ("replaced at a step of 100%", false, false, 5, false),
+        ("only a new canary is counted", false, true, 1, true),
+        ("yet to adopt its orphans", false, true, 0, false),
+    ] {
+        let mut world = waiting(1);
+        world.evidence.stable_is_gone = stable_is_gone;
+        set(&mut world, |it| (it.marked, it.old, it.updated) = (marked, 0, updated));
+        let decision = engine::front::rollout::decide(&world, super::fixture::now());
+        assert_eq!(decision.status.canary.unwrap().finalising.is_some(), skips, "{case}");
+    }
+}
+
+#[test]
 fn a_mark_that_somebody_took_away_is_put_back() {
     for mut world in [waiting(1), rolling(2, StepState::StepUpgrade)] {
         set(&mut world, |workload| workload.marked = false);

@@ -69,6 +69,15 @@ impl Story {
         settle().await;
     }
 
+    async fn create_again(&self, image: &str) {
+        // Beside a ReplicaSet that is not collected yet, the same template would get another hash.
+        settle().await;
+        let mut again = DEPLOYMENTS.manifest("web", 3);
+        again["spec"]["template"]["spec"]["containers"][0]["image"] = json!(image);
+        self.env.create(DEPLOYMENTS, &again).await.unwrap();
+        settle().await;
+    }
+
     async fn share(&self) -> Value {
         self.stage.get(&rollouts("/web")).await["status"]["trafficShare"]["updated"].clone()
     }
@@ -176,6 +185,45 @@ fn a_side_without_ready_pods_is_reported_and_loses_the_requests_until_it_can_car
             it.set_ready("app:v2", ready, true).await;
             assert_eq!(it.reached("web").last().unwrap(), live);
         }
+    });
+}
+
+#[test]
+fn a_workload_that_is_created_again_ends_the_release() {
+    for (version, event) in [("v1", "Canceled"), ("v2", "ChangeNotHeld"), ("v3", "ChangeNotHeld")] {
+        in_virtual_time(async {
+            let it = Story::blue_green().await;
+            it.env.delete(DEPLOYMENTS, "web").await.unwrap();
+            it.create_again(&format!("app:{version}")).await;
+            assert_eq!(it.stage.get(&rollouts("/web")).await["status"]["phase"], "Healthy");
+            assert!(it.env.is_told("Rollout", event).await.unwrap());
+            assert_eq!(it.share().await, Value::Null);
+            it.assert_restored().await;
+            it.user.set_image(DEPLOYMENTS, "app:v4").await;
+            it.user.wait(Goal::Paused).await;
+            assert_eq!(it.reached("web").last().unwrap(), version);
+        });
+    }
+}
+
+#[test]
+fn an_abort_restores_the_services_without_the_operator_and_the_workload() {
+    in_virtual_time(async {
+        let it = Story::blue_green().await;
+        it.stage.take_the_webhook_away();
+        it.stage.operator.abort();
+        it.env.delete(DEPLOYMENTS, "web").await.unwrap();
+        let refusal = it.user.apply(RolloutVerb::Abort).await.unwrap_err().to_string();
+        assert!(refusal.contains("when its Lease has expired"), "{refusal}");
+        let lease = json!({
+            "metadata": {"name": "sluice"},
+            "spec": {"holderIdentity": "gone", "renewTime": "2020-01-01T00:00:00.000000Z"},
+        });
+        it.env.create(Kind("/apis/coordination.k8s.io/v1", "leases"), &lease).await.unwrap();
+        assert!(it.user.apply(RolloutVerb::Abort).await.unwrap().changed);
+        it.assert_restored().await;
+        it.create_again("app:v3").await;
+        assert_eq!(it.reached("web").last().unwrap(), "v3");
     });
 }
 

@@ -83,7 +83,7 @@ fn without_a_record_abort_fails_and_undo_names_the_target() {
 
 /// `kubectl replace --force` deletes the ReplicaSets too, and with them the way back.
 #[test]
-fn abort_fails_when_a_replaced_deployment_has_lost_its_stable_revision() {
+fn abort_and_undo_fail_when_a_replaced_deployment_has_lost_its_stable_revision() {
     in_virtual_time(async {
         let (stage, env) = at_first_step(DEPLOYMENTS).await;
         let mut again = DEPLOYMENTS.manifest("web", 3);
@@ -93,6 +93,9 @@ fn abort_fails_when_a_replaced_deployment_has_lost_its_stable_revision() {
         let user = User::of(&stage.harness);
         user.pods("app:v2", 3).await;
         tokio::time::sleep(Duration::from_secs(30)).await;
-        abort_is_refused(&user, "apply an earlier manifest").await;
+        let abort = user.apply(RolloutVerb::Abort).await.unwrap_err().to_string();
+        assert!(abort.contains("has no release to abort"), "{abort}");
+        let undo = user.undo().await.unwrap_err().to_string();
+        assert!(undo.contains("apply an earlier manifest"), "{undo}");
     });
 }

@@ -20,6 +20,7 @@ pub(super) mod traffic;
 mod surge;
 mod finalise;
 mod abort;
+mod recreated;
 mod history;
 pub(super) mod restore;
 mod stuck;

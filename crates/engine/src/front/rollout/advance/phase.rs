@@ -1,8 +1,8 @@
 //! The phases, and the checks that precede all of them.
 
 use super::{
-    abort, change, check, finalise, progress, protection, rejected, release, restore, traffic,
-    withheld,
+    abort, change, check, finalise, progress, protection, recreated, rejected, release, restore,
+    traffic, withheld,
 };
 use crate::analysis::Verdict;
 use crate::deadline::Deadline;
@@ -107,7 +107,9 @@ pub(super) fn next(cx: &mut Reconcile<'_>) -> Flow {
         Phase::Progressing if protection::replaced_unheld(cx, workload) => {
             protection::hold_late(cx, workload)
         }
-        Phase::Progressing => progress::next(cx, workload),
+        Phase::Progressing => {
+            recreated::follow(cx, workload).unwrap_or_else(|| progress::next(cx, workload))
+        }
         Phase::Terminating | Phase::Disabling => Flow::Rest,
     }
 }
