@@ -176,6 +176,20 @@ fn every_way_forward_waits_for_the_pass_and_is_then_taken() {
     }
 }
 
+#[test]
+fn a_jump_back_to_a_larger_step_waits_for_the_pass() {
+    // The sizes that mixed counts and percentages can give.
+    let mut cluster = reached(&[MANUAL[0], (80, Pause::Approval), MANUAL[1], MANUAL[2]]);
+    cluster.leapt = true;
+    cluster.jump(3);
+    until(&mut cluster, |check| check.watch.step == 3 && check.watch.reached_at.is_some());
+    cluster.jump(2);
+    with(&mut cluster, Metrics::Unreachable, 20);
+    assert_eq!((check(&cluster).watch.step, cluster.updated()), (3, 3));
+    with(&mut cluster, Metrics::Good, 30);
+    assert_eq!((check(&cluster).watch.step, cluster.updated()), (2, 4));
+}
+
 const FROM_NOTHING: [(u32, Pause); 3] = [(0, Pause::Approval), MANUAL[0], MANUAL[2]];
 
 /// At the step of 0%, with the Pod of the next one, which has not passed.

@@ -63,7 +63,7 @@ pub(super) fn next(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
 }
 
 /// A `nextStepIndex` other than the following step is a jump. An invalid one is corrected, and one that goes
-/// forward stays as it is until the step has passed its checks.
+/// forward or adds Pods stays as it is until the step has passed its checks.
 fn jump(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
     let count = cx.step_count();
     let allowed = cx.release().and_then(|release| release.plan.partition).unwrap_or(0);
@@ -80,7 +80,10 @@ fn jump(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Option<Flow> {
     }
     let to = u32::try_from(asked).ok().filter(|step| (1..=count).contains(step));
     if let Some(step) = to {
-        if step > current && check::holds_step(cx) {
+        // Where counts and percentages are mixed, an earlier step can be the larger one.
+        let size = |index| cx.step(index).map_or(0, |it| it.replicas.of(workload.replicas));
+        let adds_pods = size(step) > size(current).max(workload.updated);
+        if (step > current || adds_pods) && check::holds_step(cx) {
             return None;
         }
         cx.notify(
