@@ -11,8 +11,8 @@ use std::process::ExitCode;
 
 /// Needs only Rust. Cheap stages come first, so that a slip shows in seconds.
 const FIRST_TIER: &[Stage] = &[
-    Stage::new("format", lint::format),
-    Stage::new("floors", |_| floors::check()),
+    Stage::new("format", lint::format).in_background(),
+    Stage::new("floors", |_| floors::check()).in_background(),
     Stage::new("build", |run| run.ignored().map(drop)),
     Stage::new("tests in virtual time", suite::virtual_time).in_background(),
     Stage::new("tests of the commands", suite::commands).in_background(),

@@ -54,6 +54,7 @@ fn first_seeds() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn automatic_releases() {
     check(chosen_or(0..2), automatic::play);
 }

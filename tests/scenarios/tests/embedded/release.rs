@@ -242,6 +242,7 @@ fn survives(kind: Kind) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_deployment_survives_a_crash_at_any_write() {
     survives(DEPLOYMENTS);
 }

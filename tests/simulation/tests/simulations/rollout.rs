@@ -54,6 +54,7 @@ shards! {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_seed_replays_byte_for_byte() {
     for (seed, kinds) in [(3, &NATIVE), (17, &NATIVE), (41, &NATIVE), (3, &KRUISE), (17, &KRUISE)] {
         let run = || in_virtual_time(run_seed(seed, kinds, FaultMode::Rate(seed, RATE)));

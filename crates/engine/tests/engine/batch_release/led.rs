@@ -170,6 +170,7 @@ proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
+    #[ignore = "slow"]
     fn whatever_happens_the_last_template_gets_there(
         kind in prop::sample::select(KINDS.to_vec()),
         replicas in 1..9u32,

@@ -312,6 +312,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_release_that_is_turned_back_ends_where_it_began(
         make in makes(),
         plan in plans(),
@@ -331,6 +332,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_release_with_crashes_ends_like_one_without(
         make in makes(),
         plan in plans(),

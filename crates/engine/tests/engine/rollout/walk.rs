@@ -266,6 +266,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn a_release_with_crashes_ends_like_one_without(
         which in 0..4usize,
         orders in prop::collection::vec(orders(), 1..8),

@@ -218,6 +218,7 @@ fn a_change_id_from_a_person_releases_the_revision() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_revert_is_healthy_and_the_revision_stays_rejected() {
     play(all_cases(), &[Tool::Kustomize, Tool::ArgoClientSide], async |_, app| {
         app.commit(BROKEN).await?;

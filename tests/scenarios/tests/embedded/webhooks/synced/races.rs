@@ -28,6 +28,7 @@ fn scaling_to_zero_and_back_starts_no_rejected_pod() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failed_revision_is_rejected_although_helm_rolls_back_first() {
     play(all_cases(), &[Tool::HelmRetrying], async |cluster, app| {
         let (env, resource) = (app.syncer.env.clone(), app.shape.resource);
