@@ -1,7 +1,7 @@
 //! The systems outside the cluster that a controller talks to, each through a background task.
 
 use consul::Consul;
-use prometheus::Sources;
+use sources::Sources;
 
 use crate::callback::{self, Callbacks};
 use crate::slack::{self, SlackSettings};

@@ -11,7 +11,7 @@ use futures::FutureExt;
 use futures::stream::{FuturesUnordered, StreamExt};
 use jiff::Timestamp;
 use objects::Subject;
-use prometheus::{History, Question, Sources, latest_look, next_look_due};
+use sources::{History, Question, Sources, latest_look, next_look_due};
 use tokio::sync::Notify;
 use tracing::warn;
 

@@ -8,7 +8,7 @@ use controller::{Callbacks, Integrations, SlackSettings};
 use fakeservices::Services;
 use futures::StreamExt;
 use outbound::{Client, Secret};
-use prometheus::{Prometheus, Sources};
+use sources::{Prometheus, Sources};
 use simcluster::json::{Value, json};
 use slack::Workspace;
 use tokio::task::JoinHandle;

@@ -204,7 +204,7 @@ pub(crate) const FLOORS: &[Floor] = &[
         must_not_say: &["std::env", "HashMap", "HashSet"],
     },
     Floor {
-        name: "prometheus",
+        name: "sources",
         floor: 1,
         holds: "the data of checks: range queries to Prometheus, and calls to URLs",
         must_not_reach: &["kube", "axum", "clap", "aws-lc-rs", "openssl"],

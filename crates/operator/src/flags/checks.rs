@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use clap::Args;
 use outbound::{Client, Connection, ExtraRoots, Secret};
-use prometheus::{Cluster, Credentials, MetricProvider, Prometheus, Sources, Urls};
+use sources::{Cluster, Credentials, MetricProvider, Prometheus, Sources, Urls};
 use url::Url;
 
 use crate::Error;
@@ -171,7 +171,7 @@ fn invalid(name: &'static str, problem: impl std::fmt::Display) -> Error {
 #[cfg(test)]
 mod tests {
     use jiff::{SignedDuration, Timestamp};
-    use prometheus::Range;
+    use sources::Range;
     use rustls::pki_types::PrivateKeyDer;
     use rustls::server::WebPkiClientVerifier;
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use engine::analysis::{Answer, Check, CheckSource, Query, Reason, Spec, Step, Variables, judge};
 use futures::future::join_all;
 use jiff::Timestamp;
-use prometheus::{History, Question, Range, Sources, latest_look};
+use sources::{History, Question, Range, Sources, latest_look};
 use resources::checks::{CHECK_ANNOTATION, LookReport, impossible_name};
 use serde::Serialize;
 use verbs::find::find;

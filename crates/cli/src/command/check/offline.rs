@@ -90,7 +90,7 @@ impl Files<'_> {
             return Err(Failure::Usage(format!("{} names {name} twice; keep one", self.flag)));
         }
         let body = input::read(path).map_err(as_usage)?;
-        let answer = prometheus::parse(body.as_bytes()).map(Some);
+        let answer = sources::parse(body.as_bytes()).map(Some);
         answer.map_err(|error| Failure::Usage(format!("{}: {error}", input::name(path))))
     }
 

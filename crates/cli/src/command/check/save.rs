@@ -36,7 +36,7 @@ pub(super) async fn write(
     }
     for (check, answer) in spec.checks.iter().zip(answers).filter(|it| it.0.query().is_some()) {
         for (flag, ending, answer) in split(answer) {
-            let (name, body) = (&check.name, prometheus::render(&answer).unwrap_or_default());
+            let (name, body) = (&check.name, sources::render(&answer).unwrap_or_default());
             files.push((
                 format!("--{flag} {name}="),
                 format!("answers/{name}.{ending}"),

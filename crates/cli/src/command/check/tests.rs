@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use fakeapi::FakeApi;
 use fakeservices::{Sample, Services};
-use prometheus::{Prometheus, Sources, Urls};
+use sources::{Prometheus, Sources, Urls};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

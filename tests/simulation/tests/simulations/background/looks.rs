@@ -11,7 +11,7 @@ use axum::response::IntoResponse;
 use controller::{ControllerSettings, Integrations};
 use fakeservices::Services;
 use http::StatusCode;
-use prometheus::{Sources, Urls};
+use sources::{Sources, Urls};
 use serde_json::{Value, json};
 use simulation::services::integrations;
 use simulation::{Harness, in_virtual_time, wait_for};

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use engine::analysis::{Answer, CheckSource, Parts, Pod, Query, Spec, Variables};
 use futures::future::BoxFuture;
-use prometheus::{History, MetricProvider, Range, Sources};
+use sources::{History, MetricProvider, Range, Sources};
 
 use crate::{START, ask, spec};
 

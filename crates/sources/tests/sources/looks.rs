@@ -7,7 +7,7 @@ use engine::analysis::{
 };
 use fakeservices::{Outage, Service, Services};
 use outbound::Client;
-use prometheus::{Cluster, History, Prometheus, Sources, latest_look, next_look_due};
+use sources::{Cluster, History, Prometheus, Sources, latest_look, next_look_due};
 
 use crate::{START, ask, ask_about, ratio, spec, step, time};
 

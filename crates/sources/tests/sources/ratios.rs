@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::Router;
 use engine::analysis::{Answer, Parts, Series, Spec};
 use outbound::Client;
-use prometheus::{History, Prometheus, Sources, render};
+use sources::{History, Prometheus, Sources, render};
 
 use crate::{START, ask, ratio, time};
 

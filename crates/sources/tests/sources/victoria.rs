@@ -8,7 +8,7 @@ use std::time::Duration;
 use engine::analysis::{Answer, Reason, Step, judge};
 use http::Request;
 use outbound::{Client, ExtraRoots};
-use prometheus::{Cluster, History, Prometheus, Sources};
+use sources::{Cluster, History, Prometheus, Sources};
 use tempfile::TempDir;
 
 use crate::{ask_about, ratio, step, time};

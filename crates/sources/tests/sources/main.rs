@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use engine::analysis::{Answer, Check, CheckSource, OnNoData, Pod, Query, Spec, Step, Variables};
 use jiff::Timestamp;
-use prometheus::{History, Question, Sources};
+use sources::{History, Question, Sources};
 
 /// When the release starts, in Unix seconds.
 const START: i64 = 6_000;

@@ -10,7 +10,7 @@ use axum::routing::get;
 use engine::analysis::{Answer, CheckSource};
 use http::StatusCode;
 use outbound::Client;
-use prometheus::{History, Sources, Urls};
+use sources::{History, Sources, Urls};
 
 use crate::{START, ask, spec, time};
 
