@@ -22,7 +22,7 @@ use verbs::change::RolloutVerb;
 use verbs::name::RolloutName;
 
 /// Released versions, oldest first, each with its folder and the number of fixtures in it.
-const VERSIONS: [(&str, &str, usize); 7] = [
+const VERSIONS: [(&str, &str, usize); 8] = [
     ("0.1.0", "c3b40d5", 16),
     ("0.1.0", "c10266d", 18),
     ("0.6.0", "2d010f6", 34),
@@ -30,6 +30,7 @@ const VERSIONS: [(&str, &str, usize); 7] = [
     ("0.8.0", "0179e928", 34),
     ("0.9.0", "85e4579b", 34),
     ("0.10.0", "5baae918", 34),
+    ("0.11.0", "001d182b", 34),
 ];
 
 /// Pods of each workload, and Nodes of the cluster. Every release was recorded at its 50 % step.
