@@ -1,5 +1,5 @@
 # The image of `sluice install`; from the root of the repository:
-#   docker build -t sluice:0.11.0 -f deploy/Dockerfile .
+#   docker build -t sluice:0.12.0 -f deploy/Dockerfile .
 FROM rust:1.95.0-slim-bookworm AS build
 WORKDIR /sluice
 COPY . .

@@ -1,5 +1,5 @@
 # Made by `cargo xtask generate`; do not edit.
-# No image is published: build sluice:0.11.0 with `cargo xtask image`, or name yours with --image.
+# No image is published: build sluice:0.12.0 with `cargo xtask image`, or name yours with --image.
 # Needs Kubernetes 1.29 or later.
 # The CustomResourceDefinitions are not in here; an administrator installs them: sluice crds | kubectl apply -f -
 apiVersion: v1
@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
     pod-security.kubernetes.io/enforce: restricted
   name: sluice-system
 ---
@@ -19,7 +19,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
   name: sluice
   namespace: sluice-system
 ---
@@ -29,7 +29,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
   name: sluice
 rules:
 - apiGroups:
@@ -378,7 +378,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
   name: sluice
 roleRef:
   apiGroup: rbac.authorization.k8s.io
@@ -395,7 +395,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
   name: sluice-own
   namespace: sluice-system
 rules:
@@ -436,7 +436,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
   name: sluice-own
   namespace: sluice-system
 roleRef:
@@ -454,7 +454,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
   name: sluice-webhook
   namespace: sluice-system
 spec:
@@ -473,7 +473,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
   name: sluice-metrics
   namespace: sluice-system
 spec:
@@ -492,7 +492,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
   name: sluice
   namespace: sluice-system
 spec:
@@ -509,7 +509,7 @@ metadata:
   labels:
     app.kubernetes.io/component: operator
     app.kubernetes.io/name: sluice
-    app.kubernetes.io/version: "0.11.0"
+    app.kubernetes.io/version: "0.12.0"
   name: sluice
   namespace: sluice-system
 spec:
@@ -528,7 +528,7 @@ spec:
       labels:
         app.kubernetes.io/component: operator
         app.kubernetes.io/name: sluice
-        app.kubernetes.io/version: "0.11.0"
+        app.kubernetes.io/version: "0.12.0"
     spec:
       automountServiceAccountToken: true
       containers:
@@ -537,7 +537,7 @@ spec:
         - --metrics-bind-address=:8080
         - --health-probe-bind-address=:8081
         - --webhook-bind-address=:9443
-        image: sluice:0.11.0
+        image: sluice:0.12.0
         livenessProbe:
           failureThreshold: 3
           httpGet:

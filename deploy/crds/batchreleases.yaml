@@ -171,7 +171,6 @@ spec:
               conditions:
                 description: Conditions that report progress and problems.
                 items:
-                  description: A status condition.
                   properties:
                     lastTransitionTime:
                       description: When its status last changed.
@@ -306,7 +305,6 @@ spec:
               notices:
                 description: The latest Events, kept so that a restarted operator can write the missing ones.
                 items:
-                  description: An Event that had not been written yet when this status was.
                   properties:
                     action:
                       description: The Event's action.
@@ -316,9 +314,7 @@ spec:
                       format: int32
                       type: integer
                     event:
-                      description: >-
-                        Name of the Event. It is fixed in advance, so sending the notice twice makes
-                        one Event.
+                      description: The Event's name, fixed in advance so that a repeat makes no second one.
                       type: string
                     note:
                       description: The Event's note.
@@ -337,7 +333,6 @@ spec:
                 type: array
               observedGeneration:
                 description: The generation that this status describes.
-                format: int64
                 type: integer
               observedReleasePlanHash:
                 description: Hash of the plan in effect.
@@ -377,7 +372,6 @@ spec:
                 description: >-
                   The last batch that had Pods, from 0, if they came up. Without it no batch
                   passes without Pods.
-                format: int64
                 type: integer
             type: object
         required:
@@ -545,7 +539,6 @@ spec:
               conditions:
                 description: Conditions that report progress and problems.
                 items:
-                  description: A status condition.
                   properties:
                     lastTransitionTime:
                       description: When its status last changed.
@@ -680,7 +673,6 @@ spec:
               notices:
                 description: The latest Events, kept so that a restarted operator can write the missing ones.
                 items:
-                  description: An Event that had not been written yet when this status was.
                   properties:
                     action:
                       description: The Event's action.
@@ -690,9 +682,7 @@ spec:
                       format: int32
                       type: integer
                     event:
-                      description: >-
-                        Name of the Event. It is fixed in advance, so sending the notice twice makes
-                        one Event.
+                      description: The Event's name, fixed in advance so that a repeat makes no second one.
                       type: string
                     note:
                       description: The Event's note.
@@ -711,7 +701,6 @@ spec:
                 type: array
               observedGeneration:
                 description: The generation that this status describes.
-                format: int64
                 type: integer
               observedReleasePlanHash:
                 description: Hash of the plan in effect.
@@ -751,7 +740,6 @@ spec:
                 description: >-
                   The last batch that had Pods, from 0, if they came up. Without it no batch
                   passes without Pods.
-                format: int64
                 type: integer
             type: object
         required:

@@ -106,7 +106,6 @@ spec:
               canarySteps:
                 description: The Pods of each step.
                 items:
-                  description: One step of the release.
                   properties:
                     canaryStepIndex:
                       description: Index of the step, starting at 1.
@@ -115,7 +114,6 @@ spec:
                     pods:
                       description: The Pods that the step updated.
                       items:
-                        description: One Pod.
                         properties:
                           ip:
                             description: IP address of the Pod.

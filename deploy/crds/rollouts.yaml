@@ -320,7 +320,6 @@ spec:
                     type: string
                   observedWorkloadGeneration:
                     description: Generation of the workload whose revision is released.
-                    format: int64
                     type: integer
                   podTemplateHash:
                     description: The label value that identifies Pods of the new revision.
@@ -386,7 +385,6 @@ spec:
                     type: string
                   observedWorkloadGeneration:
                     description: Generation of the workload whose revision is released.
-                    format: int64
                     type: integer
                   podTemplateHash:
                     description: The label value that identifies Pods of the new revision.
@@ -407,9 +405,7 @@ spec:
                 - podTemplateHash
                 type: object
               check:
-                description: >-
-                  The verdict on the current or last step, if the annotation sluice.dev/check
-                  names a RolloutCheck.
+                description: The verdict on the current or last step, if it has checks.
                 properties:
                   answeredSince:
                     description: The first of the looks that were answered without a break.
@@ -441,7 +437,6 @@ spec:
                   checks:
                     description: Each check, in the RolloutCheck's order.
                     items:
-                      description: One check.
                       properties:
                         limit:
                           description: The value beyond which the updated Pods are bad, if it is known.
@@ -459,15 +454,12 @@ spec:
                                 type: string
                               limit:
                                 description: The limit.
-                                format: double
                                 type: number
                               stable:
                                 description: The stable Pods' value.
-                                format: double
                                 type: number
                               updated:
                                 description: The updated Pods' value.
-                                format: double
                                 type: number
                               verdict:
                                 description: The check's verdict.
@@ -506,7 +498,6 @@ spec:
                     type: array
                   durationSeconds:
                     description: The RolloutCheck's duration, as of the latest look.
-                    format: int64
                     type: integer
                   earliestPassAt:
                     description: The first look that can pass.
@@ -518,9 +509,11 @@ spec:
                     format: date-time
                     nullable: true
                     type: string
+                  inDoubt:
+                    description: True if Jobs may have run unrecorded, as after a restore.
+                    type: boolean
                   inconclusiveLooks:
                     description: How many looks in a row were inconclusive or missed.
-                    format: int64
                     type: integer
                   inheritedSkip:
                     description: >-
@@ -541,7 +534,6 @@ spec:
                   readyPods:
                     description: Up to 50 updated Pods that have been ready.
                     items:
-                      description: An updated Pod that has been ready.
                       properties:
                         at:
                           description: When it first was.
@@ -555,7 +547,6 @@ spec:
                   rejected:
                     description: When Pods of rejected versions ran. No history has these times.
                     items:
-                      description: A time in which Pods of a rejected version ran.
                       properties:
                         from:
                           description: Absent if it is not known.
@@ -571,7 +562,6 @@ spec:
                     type: array
                   replacements:
                     description: How often this step has lost the Pods that it had watched longest.
-                    format: int64
                     type: integer
                   retriedAt:
                     description: When a failure of this revision was last cleared.
@@ -581,6 +571,57 @@ spec:
                   revision:
                     description: The revision that is released.
                     type: string
+                  runs:
+                    description: The Jobs, hooks and approvals that count.
+                    items:
+                      properties:
+                        job:
+                          description: Only for a Job.
+                          properties:
+                            name:
+                              description: Set once it exists.
+                              type: string
+                            state:
+                              description: Announced, Created, Started, Finished, Released or Cancelled.
+                              type: string
+                            uid:
+                              description: No other Job is started.
+                              type: string
+                          type: object
+                        message:
+                          description: The same for people.
+                          type: string
+                        name:
+                          description: The check's name.
+                          type: string
+                        obsolete:
+                          description: Kept only until its Job ends.
+                          type: boolean
+                        reason:
+                          description: Why, as a code.
+                          type: string
+                        since:
+                          description: When it began.
+                          format: date-time
+                          type: string
+                        step:
+                          description: Its step.
+                          type: integer
+                        verdict:
+                          description: Failed, Inconclusive, Watching, Passed or Skipped.
+                          type: string
+                        waiver:
+                          description: Set if a person has waived it.
+                          properties:
+                            note:
+                              description: Why, in the user's words.
+                              type: string
+                          type: object
+                        when:
+                          description: Its place in the release.
+                          type: string
+                      type: object
+                    type: array
                   since:
                     description: "When this attempt began: with the step, a retry, or the end of a pause."
                     format: date-time
@@ -596,11 +637,9 @@ spec:
                     properties:
                       progress:
                         description: A count of Pods that rises with progress.
-                        format: int64
                         type: integer
                       seconds:
                         description: How long it was.
-                        format: int64
                         type: integer
                     type: object
                   startedAt:
@@ -612,7 +651,6 @@ spec:
                     type: string
                   step:
                     description: The step's index from 1, or its percent.
-                    format: int64
                     type: integer
                   takenAt:
                     description: When the latest look was judged.
@@ -629,7 +667,6 @@ spec:
                         type: string
                       percent:
                         description: "For Weighted: the updated Pods' share."
-                        format: int64
                         type: integer
                       routing:
                         description: Even, Weighted or Matched.
@@ -650,11 +687,13 @@ spec:
                         description: Why, in the user's words.
                         type: string
                     type: object
+                  when:
+                    description: BeforeRelease, BeforeTraffic or AfterRelease, while at that place.
+                    type: string
                 type: object
               conditions:
                 description: Conditions such as Progressing, Succeeded and Terminating.
                 items:
-                  description: A status condition.
                   properties:
                     lastTransitionTime:
                       description: When its status last changed.
@@ -780,7 +819,6 @@ spec:
               notices:
                 description: The latest Events, kept so that a restarted operator can write the missing ones.
                 items:
-                  description: An Event that had not been written yet when this status was.
                   properties:
                     action:
                       description: The Event's action.
@@ -790,9 +828,7 @@ spec:
                       format: int32
                       type: integer
                     event:
-                      description: >-
-                        Name of the Event. It is fixed in advance, so sending the notice twice makes
-                        one Event.
+                      description: The Event's name, fixed in advance so that a repeat makes no second one.
                       type: string
                     note:
                       description: The Event's note.
@@ -809,9 +845,48 @@ spec:
                       type: boolean
                   type: object
                 type: array
+              notifications:
+                description: The messages to the operator's --notify-url.
+                properties:
+                  fromVersion:
+                    description: The old version.
+                    type: string
+                  pending:
+                    description: Undelivered, oldest first.
+                    items:
+                      properties:
+                        body:
+                          description: The JSON that each try sends.
+                          type: string
+                        event:
+                          description: What has happened.
+                          type: string
+                        id:
+                          description: Its idempotency key.
+                          type: string
+                      type: object
+                    type: array
+                  problem:
+                    description: Why the oldest is not.
+                    type: string
+                  release:
+                    description: The last message's release.
+                    type: string
+                  result:
+                    description: Its event, if that ended the release.
+                    type: string
+                  sequence:
+                    description: Counts the messages.
+                    type: integer
+                  situation:
+                    description: What that message said.
+                    type: string
+                  toVersion:
+                    description: The new version.
+                    type: string
+                type: object
               observedGeneration:
                 description: The generation that this status describes.
-                format: int64
                 type: integer
               phase:
                 description: Initial, Healthy, Progressing, Terminating, Disabling or Disabled.
@@ -883,7 +958,6 @@ spec:
                       What a restarted operator needs to finish earlier messages and, last in the
                       list, this one.
                     items:
-                      description: One message and its thread.
                       properties:
                         alerts:
                           description: The states that people were alerted to.
@@ -903,7 +977,6 @@ spec:
                           type: string
                         number:
                           description: Counts the resource's messages.
-                          format: int64
                           type: integer
                         pages:
                           description: IDs of the pages in its thread.
@@ -958,7 +1031,6 @@ spec:
                 description: >-
                   How many Nodes a DaemonSet had before its release. Only an operator that cannot
                   read Nodes records it.
-                format: int64
                 type: integer
               traffic:
                 description: >-
@@ -981,7 +1053,6 @@ spec:
                     type: string
                   grpcRouteGeneration:
                     description: The same for the GRPCRoute.
-                    format: int64
                     type: integer
                   httpRoute:
                     description: The HTTPRoute that leads to it.
@@ -995,14 +1066,12 @@ spec:
                   moreEntries:
                     description: The entries of trafficRoutings after the first.
                     items:
-                      description: A Service and its routes.
                       properties:
                         grpcRoute:
                           description: The GRPCRoute that leads to it.
                           type: string
                         grpcRouteGeneration:
                           description: The same for the GRPCRoute.
-                          format: int64
                           type: integer
                         httpRoute:
                           description: The HTTPRoute that leads to it.
@@ -1019,7 +1088,6 @@ spec:
                         references:
                           description: The objects of customNetworkRefs.
                           items:
-                            description: An object that routes requests.
                             properties:
                               apiVersion:
                                 description: Its apiVersion.
@@ -1033,10 +1101,7 @@ spec:
                             type: object
                           type: array
                         routeGeneration:
-                          description: >-
-                            The HTTPRoute's generation before the release changed it. A status of an older
-                            one is ignored.
-                          format: int64
+                          description: The HTTPRoute's generation before the release. An older status is ignored.
                           type: integer
                         service:
                           description: The stable Service.
@@ -1055,7 +1120,6 @@ spec:
                   references:
                     description: The objects of customNetworkRefs.
                     items:
-                      description: An object that routes requests.
                       properties:
                         apiVersion:
                           description: Its apiVersion.
@@ -1069,10 +1133,7 @@ spec:
                       type: object
                     type: array
                   routeGeneration:
-                    description: >-
-                      The HTTPRoute's generation before the release changed it. A status of an older
-                      one is ignored.
-                    format: int64
+                    description: The HTTPRoute's generation before the release. An older status is ignored.
                     type: integer
                   routed:
                     description: Whether the routes name the canary Service.
@@ -1111,36 +1172,29 @@ spec:
                 properties:
                   abandoned:
                     description: Percent that reach a revision that is superseded or being rolled back.
-                    format: int64
                     type: integer
                   failing:
                     description: Percent that go to a Service without ready Pods.
-                    format: int64
                     type: integer
                   matchesOfStep:
                     description: The step whose matches are in the routes.
-                    format: int64
                     type: integer
                   otherWorkloads:
                     description: Percent that reach the Pods of other workloads.
-                    format: int64
                     type: integer
                   stable:
                     description: Percent that reach the stable revision.
-                    format: int64
                     type: integer
                   unverified:
                     description: Set if it is not known that the proxy follows the routes.
                     type: boolean
                   updated:
                     description: Percent that reach the revision that is being released.
-                    format: int64
                     type: integer
                 type: object
               trafficWarnings:
                 description: What may hurt about the Services and routes, and holds nothing up.
                 items:
-                  description: Something about the Services or routes that may hurt, and holds nothing up.
                   properties:
                     message:
                       description: The object, the cause and the remedy.
@@ -1458,7 +1512,6 @@ spec:
                     type: string
                   observedWorkloadGeneration:
                     description: Generation of the workload whose revision is released.
-                    format: int64
                     type: integer
                   podTemplateHash:
                     description: The label value that identifies Pods of the new revision.
@@ -1524,7 +1577,6 @@ spec:
                     type: string
                   observedWorkloadGeneration:
                     description: Generation of the workload whose revision is released.
-                    format: int64
                     type: integer
                   podTemplateHash:
                     description: The label value that identifies Pods of the new revision.
@@ -1545,9 +1597,7 @@ spec:
                 - podTemplateHash
                 type: object
               check:
-                description: >-
-                  The verdict on the current or last step, if the annotation sluice.dev/check
-                  names a RolloutCheck.
+                description: The verdict on the current or last step, if it has checks.
                 properties:
                   answeredSince:
                     description: The first of the looks that were answered without a break.
@@ -1579,7 +1629,6 @@ spec:
                   checks:
                     description: Each check, in the RolloutCheck's order.
                     items:
-                      description: One check.
                       properties:
                         limit:
                           description: The value beyond which the updated Pods are bad, if it is known.
@@ -1597,15 +1646,12 @@ spec:
                                 type: string
                               limit:
                                 description: The limit.
-                                format: double
                                 type: number
                               stable:
                                 description: The stable Pods' value.
-                                format: double
                                 type: number
                               updated:
                                 description: The updated Pods' value.
-                                format: double
                                 type: number
                               verdict:
                                 description: The check's verdict.
@@ -1644,7 +1690,6 @@ spec:
                     type: array
                   durationSeconds:
                     description: The RolloutCheck's duration, as of the latest look.
-                    format: int64
                     type: integer
                   earliestPassAt:
                     description: The first look that can pass.
@@ -1656,9 +1701,11 @@ spec:
                     format: date-time
                     nullable: true
                     type: string
+                  inDoubt:
+                    description: True if Jobs may have run unrecorded, as after a restore.
+                    type: boolean
                   inconclusiveLooks:
                     description: How many looks in a row were inconclusive or missed.
-                    format: int64
                     type: integer
                   inheritedSkip:
                     description: >-
@@ -1679,7 +1726,6 @@ spec:
                   readyPods:
                     description: Up to 50 updated Pods that have been ready.
                     items:
-                      description: An updated Pod that has been ready.
                       properties:
                         at:
                           description: When it first was.
@@ -1693,7 +1739,6 @@ spec:
                   rejected:
                     description: When Pods of rejected versions ran. No history has these times.
                     items:
-                      description: A time in which Pods of a rejected version ran.
                       properties:
                         from:
                           description: Absent if it is not known.
@@ -1709,7 +1754,6 @@ spec:
                     type: array
                   replacements:
                     description: How often this step has lost the Pods that it had watched longest.
-                    format: int64
                     type: integer
                   retriedAt:
                     description: When a failure of this revision was last cleared.
@@ -1719,6 +1763,57 @@ spec:
                   revision:
                     description: The revision that is released.
                     type: string
+                  runs:
+                    description: The Jobs, hooks and approvals that count.
+                    items:
+                      properties:
+                        job:
+                          description: Only for a Job.
+                          properties:
+                            name:
+                              description: Set once it exists.
+                              type: string
+                            state:
+                              description: Announced, Created, Started, Finished, Released or Cancelled.
+                              type: string
+                            uid:
+                              description: No other Job is started.
+                              type: string
+                          type: object
+                        message:
+                          description: The same for people.
+                          type: string
+                        name:
+                          description: The check's name.
+                          type: string
+                        obsolete:
+                          description: Kept only until its Job ends.
+                          type: boolean
+                        reason:
+                          description: Why, as a code.
+                          type: string
+                        since:
+                          description: When it began.
+                          format: date-time
+                          type: string
+                        step:
+                          description: Its step.
+                          type: integer
+                        verdict:
+                          description: Failed, Inconclusive, Watching, Passed or Skipped.
+                          type: string
+                        waiver:
+                          description: Set if a person has waived it.
+                          properties:
+                            note:
+                              description: Why, in the user's words.
+                              type: string
+                          type: object
+                        when:
+                          description: Its place in the release.
+                          type: string
+                      type: object
+                    type: array
                   since:
                     description: "When this attempt began: with the step, a retry, or the end of a pause."
                     format: date-time
@@ -1734,11 +1829,9 @@ spec:
                     properties:
                       progress:
                         description: A count of Pods that rises with progress.
-                        format: int64
                         type: integer
                       seconds:
                         description: How long it was.
-                        format: int64
                         type: integer
                     type: object
                   startedAt:
@@ -1750,7 +1843,6 @@ spec:
                     type: string
                   step:
                     description: The step's index from 1, or its percent.
-                    format: int64
                     type: integer
                   takenAt:
                     description: When the latest look was judged.
@@ -1767,7 +1859,6 @@ spec:
                         type: string
                       percent:
                         description: "For Weighted: the updated Pods' share."
-                        format: int64
                         type: integer
                       routing:
                         description: Even, Weighted or Matched.
@@ -1788,11 +1879,13 @@ spec:
                         description: Why, in the user's words.
                         type: string
                     type: object
+                  when:
+                    description: BeforeRelease, BeforeTraffic or AfterRelease, while at that place.
+                    type: string
                 type: object
               conditions:
                 description: Conditions such as Progressing, Succeeded and Terminating.
                 items:
-                  description: A status condition.
                   properties:
                     lastTransitionTime:
                       description: When its status last changed.
@@ -1911,7 +2004,6 @@ spec:
               notices:
                 description: The latest Events, kept so that a restarted operator can write the missing ones.
                 items:
-                  description: An Event that had not been written yet when this status was.
                   properties:
                     action:
                       description: The Event's action.
@@ -1921,9 +2013,7 @@ spec:
                       format: int32
                       type: integer
                     event:
-                      description: >-
-                        Name of the Event. It is fixed in advance, so sending the notice twice makes
-                        one Event.
+                      description: The Event's name, fixed in advance so that a repeat makes no second one.
                       type: string
                     note:
                       description: The Event's note.
@@ -1940,9 +2030,48 @@ spec:
                       type: boolean
                   type: object
                 type: array
+              notifications:
+                description: The messages to the operator's --notify-url.
+                properties:
+                  fromVersion:
+                    description: The old version.
+                    type: string
+                  pending:
+                    description: Undelivered, oldest first.
+                    items:
+                      properties:
+                        body:
+                          description: The JSON that each try sends.
+                          type: string
+                        event:
+                          description: What has happened.
+                          type: string
+                        id:
+                          description: Its idempotency key.
+                          type: string
+                      type: object
+                    type: array
+                  problem:
+                    description: Why the oldest is not.
+                    type: string
+                  release:
+                    description: The last message's release.
+                    type: string
+                  result:
+                    description: Its event, if that ended the release.
+                    type: string
+                  sequence:
+                    description: Counts the messages.
+                    type: integer
+                  situation:
+                    description: What that message said.
+                    type: string
+                  toVersion:
+                    description: The new version.
+                    type: string
+                type: object
               observedGeneration:
                 description: The generation that this status describes.
-                format: int64
                 type: integer
               phase:
                 description: Initial, Healthy, Progressing, Terminating, Disabling or Disabled.
@@ -2014,7 +2143,6 @@ spec:
                       What a restarted operator needs to finish earlier messages and, last in the
                       list, this one.
                     items:
-                      description: One message and its thread.
                       properties:
                         alerts:
                           description: The states that people were alerted to.
@@ -2034,7 +2162,6 @@ spec:
                           type: string
                         number:
                           description: Counts the resource's messages.
-                          format: int64
                           type: integer
                         pages:
                           description: IDs of the pages in its thread.
@@ -2089,7 +2216,6 @@ spec:
                 description: >-
                   How many Nodes a DaemonSet had before its release. Only an operator that cannot
                   read Nodes records it.
-                format: int64
                 type: integer
               traffic:
                 description: >-
@@ -2112,7 +2238,6 @@ spec:
                     type: string
                   grpcRouteGeneration:
                     description: The same for the GRPCRoute.
-                    format: int64
                     type: integer
                   httpRoute:
                     description: The HTTPRoute that leads to it.
@@ -2126,14 +2251,12 @@ spec:
                   moreEntries:
                     description: The entries of trafficRoutings after the first.
                     items:
-                      description: A Service and its routes.
                       properties:
                         grpcRoute:
                           description: The GRPCRoute that leads to it.
                           type: string
                         grpcRouteGeneration:
                           description: The same for the GRPCRoute.
-                          format: int64
                           type: integer
                         httpRoute:
                           description: The HTTPRoute that leads to it.
@@ -2150,7 +2273,6 @@ spec:
                         references:
                           description: The objects of customNetworkRefs.
                           items:
-                            description: An object that routes requests.
                             properties:
                               apiVersion:
                                 description: Its apiVersion.
@@ -2164,10 +2286,7 @@ spec:
                             type: object
                           type: array
                         routeGeneration:
-                          description: >-
-                            The HTTPRoute's generation before the release changed it. A status of an older
-                            one is ignored.
-                          format: int64
+                          description: The HTTPRoute's generation before the release. An older status is ignored.
                           type: integer
                         service:
                           description: The stable Service.
@@ -2186,7 +2305,6 @@ spec:
                   references:
                     description: The objects of customNetworkRefs.
                     items:
-                      description: An object that routes requests.
                       properties:
                         apiVersion:
                           description: Its apiVersion.
@@ -2200,10 +2318,7 @@ spec:
                       type: object
                     type: array
                   routeGeneration:
-                    description: >-
-                      The HTTPRoute's generation before the release changed it. A status of an older
-                      one is ignored.
-                    format: int64
+                    description: The HTTPRoute's generation before the release. An older status is ignored.
                     type: integer
                   routed:
                     description: Whether the routes name the canary Service.
@@ -2242,36 +2357,29 @@ spec:
                 properties:
                   abandoned:
                     description: Percent that reach a revision that is superseded or being rolled back.
-                    format: int64
                     type: integer
                   failing:
                     description: Percent that go to a Service without ready Pods.
-                    format: int64
                     type: integer
                   matchesOfStep:
                     description: The step whose matches are in the routes.
-                    format: int64
                     type: integer
                   otherWorkloads:
                     description: Percent that reach the Pods of other workloads.
-                    format: int64
                     type: integer
                   stable:
                     description: Percent that reach the stable revision.
-                    format: int64
                     type: integer
                   unverified:
                     description: Set if it is not known that the proxy follows the routes.
                     type: boolean
                   updated:
                     description: Percent that reach the revision that is being released.
-                    format: int64
                     type: integer
                 type: object
               trafficWarnings:
                 description: What may hurt about the Services and routes, and holds nothing up.
                 items:
-                  description: Something about the Services or routes that may hurt, and holds nothing up.
                   properties:
                     message:
                       description: The object, the cause and the remedy.

@@ -736,9 +736,7 @@ spec:
                   type: object
                 type: array
               check:
-                description: >-
-                  The verdict on the current or last step, if the annotation sluice.dev/check
-                  names a RolloutCheck.
+                description: The verdict on the current or last step, if it has checks.
                 nullable: true
                 properties:
                   answeredSince:
@@ -771,7 +769,6 @@ spec:
                   checks:
                     description: Each check, in the RolloutCheck's order.
                     items:
-                      description: One check.
                       properties:
                         limit:
                           description: The value beyond which the updated Pods are bad, if it is known.
@@ -789,15 +786,12 @@ spec:
                                 type: string
                               limit:
                                 description: The limit.
-                                format: double
                                 type: number
                               stable:
                                 description: The stable Pods' value.
-                                format: double
                                 type: number
                               updated:
                                 description: The updated Pods' value.
-                                format: double
                                 type: number
                               verdict:
                                 description: The check's verdict.
@@ -836,7 +830,6 @@ spec:
                     type: array
                   durationSeconds:
                     description: The RolloutCheck's duration, as of the latest look.
-                    format: int64
                     type: integer
                   earliestPassAt:
                     description: The first look that can pass.
@@ -848,9 +841,11 @@ spec:
                     format: date-time
                     nullable: true
                     type: string
+                  inDoubt:
+                    description: True if Jobs may have run unrecorded, as after a restore.
+                    type: boolean
                   inconclusiveLooks:
                     description: How many looks in a row were inconclusive or missed.
-                    format: int64
                     type: integer
                   inheritedSkip:
                     description: >-
@@ -871,7 +866,6 @@ spec:
                   readyPods:
                     description: Up to 50 updated Pods that have been ready.
                     items:
-                      description: An updated Pod that has been ready.
                       properties:
                         at:
                           description: When it first was.
@@ -885,7 +879,6 @@ spec:
                   rejected:
                     description: When Pods of rejected versions ran. No history has these times.
                     items:
-                      description: A time in which Pods of a rejected version ran.
                       properties:
                         from:
                           description: Absent if it is not known.
@@ -901,7 +894,6 @@ spec:
                     type: array
                   replacements:
                     description: How often this step has lost the Pods that it had watched longest.
-                    format: int64
                     type: integer
                   retriedAt:
                     description: When a failure of this revision was last cleared.
@@ -911,6 +903,57 @@ spec:
                   revision:
                     description: The revision that is released.
                     type: string
+                  runs:
+                    description: The Jobs, hooks and approvals that count.
+                    items:
+                      properties:
+                        job:
+                          description: Only for a Job.
+                          properties:
+                            name:
+                              description: Set once it exists.
+                              type: string
+                            state:
+                              description: Announced, Created, Started, Finished, Released or Cancelled.
+                              type: string
+                            uid:
+                              description: No other Job is started.
+                              type: string
+                          type: object
+                        message:
+                          description: The same for people.
+                          type: string
+                        name:
+                          description: The check's name.
+                          type: string
+                        obsolete:
+                          description: Kept only until its Job ends.
+                          type: boolean
+                        reason:
+                          description: Why, as a code.
+                          type: string
+                        since:
+                          description: When it began.
+                          format: date-time
+                          type: string
+                        step:
+                          description: Its step.
+                          type: integer
+                        verdict:
+                          description: Failed, Inconclusive, Watching, Passed or Skipped.
+                          type: string
+                        waiver:
+                          description: Set if a person has waived it.
+                          properties:
+                            note:
+                              description: Why, in the user's words.
+                              type: string
+                          type: object
+                        when:
+                          description: Its place in the release.
+                          type: string
+                      type: object
+                    type: array
                   since:
                     description: "When this attempt began: with the step, a retry, or the end of a pause."
                     format: date-time
@@ -926,11 +969,9 @@ spec:
                     properties:
                       progress:
                         description: A count of Pods that rises with progress.
-                        format: int64
                         type: integer
                       seconds:
                         description: How long it was.
-                        format: int64
                         type: integer
                     type: object
                   startedAt:
@@ -942,7 +983,6 @@ spec:
                     type: string
                   step:
                     description: The step's index from 1, or its percent.
-                    format: int64
                     type: integer
                   takenAt:
                     description: When the latest look was judged.
@@ -959,7 +999,6 @@ spec:
                         type: string
                       percent:
                         description: "For Weighted: the updated Pods' share."
-                        format: int64
                         type: integer
                       routing:
                         description: Even, Weighted or Matched.
@@ -980,6 +1019,9 @@ spec:
                         description: Why, in the user's words.
                         type: string
                     type: object
+                  when:
+                    description: BeforeRelease, BeforeTraffic or AfterRelease, while at that place.
+                    type: string
                 type: object
               conditions:
                 description: >-
@@ -1174,9 +1216,7 @@ spec:
                       format: int32
                       type: integer
                     event:
-                      description: >-
-                        Name of the Event. It is fixed in advance, so sending the notice twice makes
-                        one Event.
+                      description: The Event's name, fixed in advance so that a repeat makes no second one.
                       type: string
                     note:
                       description: The Event's note.
@@ -1193,6 +1233,47 @@ spec:
                       type: boolean
                   type: object
                 type: array
+              notifications:
+                description: The messages to the operator's --notify-url.
+                nullable: true
+                properties:
+                  fromVersion:
+                    description: The old version.
+                    type: string
+                  pending:
+                    description: Undelivered, oldest first.
+                    items:
+                      properties:
+                        body:
+                          description: The JSON that each try sends.
+                          type: string
+                        event:
+                          description: What has happened.
+                          type: string
+                        id:
+                          description: Its idempotency key.
+                          type: string
+                      type: object
+                    type: array
+                  problem:
+                    description: Why the oldest is not.
+                    type: string
+                  release:
+                    description: The last message's release.
+                    type: string
+                  result:
+                    description: Its event, if that ended the release.
+                    type: string
+                  sequence:
+                    description: Counts the messages.
+                    type: integer
+                  situation:
+                    description: What that message said.
+                    type: string
+                  toVersion:
+                    description: The new version.
+                    type: string
+                type: object
               observedGeneration:
                 description: The generation that this status describes.
                 format: int64
@@ -1322,7 +1403,6 @@ spec:
                       What a restarted operator needs to finish earlier messages and, last in the
                       list, this one.
                     items:
-                      description: One message and its thread.
                       properties:
                         alerts:
                           description: The states that people were alerted to.
@@ -1342,7 +1422,6 @@ spec:
                           type: string
                         number:
                           description: Counts the resource's messages.
-                          format: int64
                           type: integer
                         pages:
                           description: IDs of the pages in its thread.

@@ -83,7 +83,6 @@ spec:
                 type: array
               observedGeneration:
                 description: The generation that this status describes.
-                format: int64
                 type: integer
               phase:
                 description: Initial, Healthy, Progressing, Finalizing or Terminating.
@@ -101,7 +100,6 @@ spec:
               rollouts:
                 description: The Rollouts that are releasing.
                 items:
-                  description: A Rollout that is releasing.
                   properties:
                     name:
                       description: Its name.
@@ -114,7 +112,6 @@ spec:
               routes:
                 description: What has been changed for each Service. Unset once all is restored.
                 items:
-                  description: The changes for one Service.
                   properties:
                     repeatedIngresses:
                       description: >-
@@ -145,7 +142,6 @@ spec:
                           type: string
                         grpcRouteGeneration:
                           description: The same for the GRPCRoute.
-                          format: int64
                           type: integer
                         httpRoute:
                           description: The HTTPRoute that leads to it.
@@ -159,14 +155,12 @@ spec:
                         moreEntries:
                           description: The entries of trafficRoutings after the first.
                           items:
-                            description: A Service and its routes.
                             properties:
                               grpcRoute:
                                 description: The GRPCRoute that leads to it.
                                 type: string
                               grpcRouteGeneration:
                                 description: The same for the GRPCRoute.
-                                format: int64
                                 type: integer
                               httpRoute:
                                 description: The HTTPRoute that leads to it.
@@ -183,7 +177,6 @@ spec:
                               references:
                                 description: The objects of customNetworkRefs.
                                 items:
-                                  description: An object that routes requests.
                                   properties:
                                     apiVersion:
                                       description: Its apiVersion.
@@ -197,10 +190,7 @@ spec:
                                   type: object
                                 type: array
                               routeGeneration:
-                                description: >-
-                                  The HTTPRoute's generation before the release changed it. A status of an older
-                                  one is ignored.
-                                format: int64
+                                description: The HTTPRoute's generation before the release. An older status is ignored.
                                 type: integer
                               service:
                                 description: The stable Service.
@@ -219,7 +209,6 @@ spec:
                         references:
                           description: The objects of customNetworkRefs.
                           items:
-                            description: An object that routes requests.
                             properties:
                               apiVersion:
                                 description: Its apiVersion.
@@ -233,10 +222,7 @@ spec:
                             type: object
                           type: array
                         routeGeneration:
-                          description: >-
-                            The HTTPRoute's generation before the release changed it. A status of an older
-                            one is ignored.
-                          format: int64
+                          description: The HTTPRoute's generation before the release. An older status is ignored.
                           type: integer
                         routed:
                           description: Whether the routes name the canary Service.

@@ -1,6 +1,6 @@
 //! Turns a stage's `check` into a RolloutCheck, and that resource's findings into the file's words.
 
-use engine::analysis::{Forecast, Spec, StepShape, forecast};
+use engine::analysis::{Forecast, Spec, StepShape, When, forecast};
 use engine::quantity::IntOrPercent;
 use resources::checks::{FIELDS, RolloutCheckSpec, without_percent_sign};
 use resources::{Finding, Remedy, Severity};
@@ -73,9 +73,20 @@ pub(crate) fn report(of: &Orchestration, severity: Severity, path: &str, out: &m
         }
         return;
     };
-    let mut findings = check.spec().findings();
+    let mut spec = check.spec();
+    // With the nulls that the manifest has lost.
+    spec.checks.iter_mut().zip(&check.checks).for_each(|(to, from)| to.body.clone_from(&from.body));
+    let mut findings = spec.findings();
+    for (index, _) in
+        spec.checks.iter().enumerate().filter(|(_, it)| it.place() == When::BeforeTraffic)
+    {
+        let problem = "is BeforeTraffic, but a launch routes no traffic, so Pods get requests when they are ready";
+        let finding = Finding::warning(format!("spec.checks[{index}].when"), problem);
+        findings
+            .push(finding.with_action("use a small first phase, if few requests may come first"));
+    }
     let phases = Vec::from_iter(of.phases.iter().copied().map(u32::from));
-    findings.extend(check.spec().step_findings("the stage", "phase", &phases));
+    findings.extend(spec.step_findings("the stage", "phase", &phases));
     for finding in findings.iter().filter(|it| it.severity == severity) {
         add(finding, path, out);
     }

@@ -203,7 +203,7 @@ pub struct Orchestration {
     pub(crate) update_by: Option<String>,
     /// A label selector, such as role=primary. A StatefulSet's matching Pods go last, one at a time.
     pub(crate) update_last: Option<String>,
-    /// The metrics that each phase must pass. Each cluster judges its own Pods.
+    /// The metrics, Jobs, hooks and approvals that a release must pass. Each cluster judges its own Pods.
     pub check: Option<StageCheck>,
     /// With RollBack, a failure in one cluster takes all of them back to the earlier version.
     pub on_failure: OnFailure,

@@ -4,8 +4,9 @@ use consul::Consul;
 use sources::Sources;
 
 use crate::callback::{self, Callbacks};
+use crate::notifications::{self, Receiver};
 use crate::slack::{self, SlackSettings};
-use crate::{Controller, ControllerSettings, discovery, looks, scripts};
+use crate::{Controller, ControllerSettings, discovery, looks, runs, scripts};
 
 /// The configured integrations. A rollout that asks for a missing one gets the condition `NotGated`.
 #[derive(Clone, Default)]
@@ -18,6 +19,8 @@ pub struct Integrations {
     pub callbacks: Option<Callbacks>,
     /// Posts a message for each rollout.
     pub slack: Option<SlackSettings>,
+    /// Gets the same events of all rollouts, as JSON.
+    pub notifications: Option<Receiver>,
 }
 
 impl Integrations {
@@ -33,10 +36,14 @@ impl Integrations {
         if let Some(consul) = self.consul {
             controller.spawn(|context, inbox| discovery::run(consul, context, inbox));
         }
+        controller.spawn(|context, inbox| runs::run(self.checks.clone(), context, inbox));
         controller.spawn(|context, inbox| looks::run(self.checks, context, inbox));
         controller.spawn(scripts::run);
         if let Some(settings) = self.slack {
             controller.spawn(|context, inbox| slack::run(settings, context, inbox));
+        }
+        if let Some(receiver) = self.notifications {
+            controller.spawn(|context, inbox| notifications::run(receiver, context, inbox));
         }
         if let Some(callbacks) = self.callbacks {
             controller.spawn(|context, inbox| callback::run(callbacks, context, inbox));

@@ -32,9 +32,11 @@
 //! | --- | --- |
 //! | `discovery` | Shares one Consul watch among the active rollouts that name a service. |
 //! | `looks` | Gets the data that `status.check` asks for, and has `engine::analysis` judge it. |
+//! | `runs` | Carries out the Jobs and hooks that `status.check.runs` has announced. |
 //! | `scripts` | Runs users' routing scripts, each in a child process. |
 //! | `callback` | Delivers the results that are queued in the status. |
-//! | `slack` | Describes rollouts to `slack::Notifier`, which sends only what the status has announced. |
+//! | `slack` | Hands each `report` of a rollout to `slack::Notifier`, which sends only what the status has announced. |
+//! | `notifications` | Queues each change of that report in the status, and delivers it to `--notify-url`. |
 //!
 //! A task's [`Inbox`] names each rollout that was reconciled, and the task reads its state from the
 //! caches. At shutdown the inbox ends, and the task has 15 s to finish. If the lease is lost, the task
@@ -57,8 +59,11 @@ mod outbox;
 mod notices;
 mod discovery;
 mod looks;
+mod runs;
 mod scripts;
 mod callback;
+mod report;
+mod notifications;
 mod slack;
 mod integrations;
 mod reconcile;
@@ -72,6 +77,7 @@ pub use gates::Gates;
 pub use inbox::Inbox;
 pub use integrations::Integrations;
 pub use metrics::Metrics;
+pub use notifications::Receiver;
 pub use run::{Controller, LeaseLost};
 pub use slack::SlackSettings;
 pub use wiring::Wiring;

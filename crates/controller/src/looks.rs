@@ -4,13 +4,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use cluster::act::secrets;
 use cluster::observe::checks::Wanted;
-use engine::analysis::{Answer, Pod, Spec, Step, Variables, judge, needs_answer};
+use engine::analysis::{Answer, Pod, Spec, Step, judge, needs_answer};
 use engine::checks::{Reading, Watch};
 use futures::FutureExt;
 use futures::stream::{FuturesUnordered, StreamExt};
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use objects::Subject;
+use resources::canonical::fingerprint;
+use serde_json::json;
 use sources::{History, Question, Sources, latest_look, next_look_due};
 use tokio::sync::Notify;
 use tracing::warn;
@@ -46,6 +49,7 @@ pub(crate) async fn run(sources: Sources, context: Context, mut inbox: Inbox) {
                 subject: subject.clone(),
                 history,
                 last,
+                taken_at: Timestamp::MIN,
             };
             running.push(looker.run(notify).map(|()| subject));
         }
@@ -59,6 +63,7 @@ struct Looker<'a> {
     subject: Subject,
     history: History,
     last: Option<LastLook>,
+    taken_at: Timestamp,
 }
 
 struct LastLook {
@@ -93,6 +98,7 @@ impl Looker<'_> {
     fn due(&self, wanted: &Wanted) -> Timestamp {
         let same = |last: &&LastLook| {
             (&last.wanted.uid, &last.wanted.watch) == (&wanted.uid, &wanted.watch)
+                && last.wanted.runs == wanted.runs
         };
         let Some(last) = self.last.as_ref().filter(same) else { return Timestamp::MIN };
         match (&last.wanted.spec, &wanted.spec) {
@@ -108,7 +114,7 @@ impl Looker<'_> {
 
     /// `None` if the status has just moved on.
     async fn look(&mut self, wanted: Wanted) -> Option<Reading> {
-        let Context { triggers, clock, .. } = self.context;
+        let Context { triggers, clock, client, .. } = self.context;
         let (watch, now) = (wanted.watch.clone(), clock.now());
         let spec = match wanted.spec.clone() {
             Ok(spec) => spec,
@@ -127,24 +133,27 @@ impl Looker<'_> {
         let answers = match self.last.take().filter(|last| last.serves(&wanted, &step, at)) {
             Some(last) => last.answers,
             None => {
-                let (workload, calls) =
-                    (&wanted.workload.key, &triggers.caches.earlier_calls(&self.subject));
-                let variables = &Variables {
-                    namespace: &workload.namespace,
-                    name: &workload.name,
-                    revision: &watch.revision,
-                    pod_revision: &watch.pod_revision,
-                    cluster: &triggers.caches.cluster_name(&self.subject).unwrap_or_default(),
-                    cluster_label: None,
+                let release = triggers.caches.checked_release(&self.subject)?;
+                let asked = Vec::from_iter(spec.checks.iter().filter(|it| needs_answer(it, &step)));
+                let key = json!([wanted.uid.0, watch.revision, watch.step, at.as_second()]);
+                let question = Question {
+                    spec: &spec,
+                    step: &step,
+                    variables: &release.variables(),
+                    at,
+                    calls: &triggers.caches.earlier_calls(&self.subject),
+                    secrets: &secrets::read(client, &self.subject.key.namespace, &asked).await,
+                    key: &fingerprint(&key),
                 };
-                let question = Question { spec: &spec, step: &step, variables, at, calls };
                 let answers = self.sources.answers(question, &mut self.history).await;
                 self.report_outages(&spec, &answers);
                 answers
             }
         };
         let look = judge(&spec, &step, &answers, at);
-        let mut reading = Reading::new(watch, &spec, look, clock.now());
+        // The status takes only a later reading, and a run can end within the instant of a look.
+        self.taken_at = clock.now().max(self.taken_at + SignedDuration::from_micros(1));
+        let mut reading = Reading::new(watch, &spec, look, self.taken_at);
         reading.spec_hash.clone_from(&wanted.spec_hash);
         if lacks_pods {
             reading.hold_for_missing_pods(&spec, &step);
@@ -172,11 +181,12 @@ impl Looker<'_> {
 }
 
 impl LastLook {
-    /// A step that is reached, routed or approved between two looks is judged again, but nobody is asked twice.
+    /// A step that is reached, routed or approved between two looks is judged again, and so is one whose run has
+    /// moved on, but nobody is asked twice.
     fn serves(&self, wanted: &Wanted, step: &Step, at: Timestamp) -> bool {
-        let Watch { reached_at, traffic, awaits_approval, .. } = self.wanted.watch;
-        let mut same = wanted.clone();
-        same.watch = Watch { reached_at, traffic, awaits_approval, ..same.watch };
+        let Watch { reached_at, traffic, awaits_approval, when, .. } = self.wanted.watch;
+        let mut same = Wanted { runs: self.wanted.runs.clone(), ..wanted.clone() };
+        same.watch = Watch { reached_at, traffic, awaits_approval, when, ..same.watch };
         let mut answers = wanted.spec.iter().flat_map(|spec| &spec.checks).zip(&self.answers);
         (self.at, &self.wanted) == (at, &same)
             && self.earlier_pods == step.earlier_pods()

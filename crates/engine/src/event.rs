@@ -9,7 +9,7 @@ names!(
     EventReason {
         /// A Rollout has updated a step's Pods, or has found its template changed or rolled back.
         Progressing,
-        /// A Rollout's step was approved.
+        /// A Rollout's step, or a check that waits for a person, was approved.
         Approved,
         /// A Rollout has jumped to another step, as requested.
         Jumped,
@@ -50,9 +50,9 @@ names!(
         ChangeReverted,
         /// The checks are watching a step.
         CheckWatching,
-        /// The step has passed its checks.
+        /// The step has passed its checks, or a Job or hook has succeeded.
         CheckPassed,
-        /// The step may end without having been judged. The Event of an override has its note.
+        /// The step may end without having been judged, or a Job or hook was skipped. The Event of an override has its note.
         CheckSkipped,
         /// A check can neither pass nor fail.
         CheckInconclusive,

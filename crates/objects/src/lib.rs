@@ -24,6 +24,7 @@
 
 pub mod cached;
 pub mod json;
+pub mod job;
 pub mod key;
 pub mod kind;
 pub mod labels;

@@ -69,15 +69,8 @@ impl Client {
     ) -> Result<Response<Bytes>, Error> {
         let responding = self.start(request.map(Into::into));
         let whole = async {
-            let (head, mut chunks) = responding.await?.into_parts();
-            let mut body = BytesMut::new();
-            while let Some(chunk) = chunks.try_next().await? {
-                if body.len() + chunk.len() > self.limit {
-                    return Err(Error::TooLarge(self.limit));
-                }
-                body.extend_from_slice(&chunk);
-            }
-            Ok(Response::from_parts(head, body.freeze()))
+            let (head, chunks) = responding.await?.into_parts();
+            Ok(Response::from_parts(head, read(chunks, self.limit).await?))
         };
         tokio::time::timeout(timeout, whole).await.unwrap_or(Err(Error::Timeout(timeout)))
     }
@@ -98,6 +91,21 @@ impl Client {
     pub(crate) fn start(&self, request: Request<Bytes>) -> Responding {
         (self.transport)(request)
     }
+}
+
+/// Reads a body to its end.
+///
+/// # Errors
+/// It breaks off, or has more than `limit` bytes, of which no more are read.
+pub async fn read(mut chunks: Chunks, limit: usize) -> Result<Bytes, Error> {
+    let mut body = BytesMut::new();
+    while let Some(chunk) = chunks.try_next().await? {
+        if body.len() + chunk.len() > limit {
+            return Err(Error::TooLarge(limit));
+        }
+        body.extend_from_slice(&chunk);
+    }
+    Ok(body.freeze())
 }
 
 impl fmt::Debug for Client {

@@ -14,7 +14,7 @@ pub mod signature;
 pub mod text;
 
 pub use allow::AllowedHost;
-pub use client::{Chunks, Client};
+pub use client::{Chunks, Client, read};
 pub use error::{Error, excerpt};
 pub use network::Connection;
 pub use roots::ExtraRoots;

@@ -3,6 +3,7 @@
 use objects::Front;
 use resources::checks::CHECK_ANNOTATION;
 use resources::update_rules::{UPDATE_BY, UPDATE_LAST, UpdateRules};
+use view::check::PlannedCheck;
 
 use crate::pods::{StartUp, is_broken, signed};
 use crate::report::{Release, Time};
@@ -132,10 +133,18 @@ fn rules(rehearsal: &Rehearsal) -> Vec<String> {
         });
     }
     if let Some(check) = rollout["metadata"]["annotations"][CHECK_ANNOTATION].as_str() {
+        let more = match rehearsal.checks {
+            Some(_) => "Its time comes on top.",
+            None => "Each step really takes at least its duration.",
+        };
         all.push(format!(
-            "The RolloutCheck {check} is left out, whatever its verdict so far. Each step really takes at \
-             least its duration."
+            "The RolloutCheck {check} is left out, whatever its verdict so far. {more}"
         ));
+        let checks = rehearsal
+            .checks
+            .iter()
+            .flat_map(|spec| spec.checks.iter().map(|it| PlannedCheck::of(spec, it)));
+        all.extend(checks.map(|it| format!("Not simulated: {}.", it.message)));
     }
     let percent = rollout["spec"]["percent"].as_u64().filter(|it| *it < 100);
     if let Some(percent) = percent.filter(|_| options.phases.is_empty())

@@ -1,11 +1,14 @@
 //! What is rehearsed, checked as far as that needs no cluster.
 
+use engine::analysis::Spec;
 use manifests::object::workload_kind;
 use manifests::{Manifest, ManifestSet};
 use objects::Front;
+use resources::checks::{CHECK_ANNOTATION, RolloutCheck};
 use serde_json::Value;
 use verbs::find::find;
 use verbs::name::{NamedKind, RolloutName};
+use verbs::watched::rollout_check;
 use verbs::{Session, VerbError, read};
 use view::workload;
 
@@ -30,6 +33,17 @@ pub struct Rehearsal {
     pub(crate) options: Options,
     /// The other members of its group, which are played beside it.
     pub(crate) peers: Vec<Rehearsal>,
+    /// Its RolloutCheck, if that was found. It is only listed.
+    pub(crate) checks: Option<Spec>,
+}
+
+/// The valid RolloutCheck of the rollout, from the files or else from the cluster.
+fn checks(rollout: &Value, all: &ManifestSet, live: Option<&Value>) -> Option<Spec> {
+    let name = &rollout["metadata"]["annotations"][CHECK_ANNOTATION];
+    let in_files =
+        all.checks().map(|it| &it.object).filter(|it| it["metadata"]["name"] == *name).last();
+    let check: RolloutCheck = serde_json::from_value(in_files.or(live)?.clone()).ok()?;
+    check.spec.to_engine().ok()
 }
 
 impl Rehearsal {
@@ -59,6 +73,7 @@ impl Rehearsal {
         })?;
         let (rollout, start_up) = (rollout.object.clone(), StartUp::new(&options, None));
         Ok(Self {
+            checks: checks(&rollout, all, None),
             subject,
             rollout,
             files,
@@ -110,7 +125,12 @@ impl Rehearsal {
         let live = Snapshot::take(session, &subject, stored, workload, &applied).await?;
         let start_up = StartUp::new(&options, Some(&live));
         let rollout = files.rollout.as_ref().map_or(rollout, |it| it.object.clone());
+        let check = match rollout["metadata"]["annotations"][CHECK_ANNOTATION].as_str() {
+            Some(name) => rollout_check(session, name).await.ok(),
+            None => None,
+        };
         Ok(Self {
+            checks: checks(&rollout, all, check.as_ref()),
             subject,
             rollout,
             files,

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::history::HistoryStatus;
-use crate::step_check::{Baseline, RejectedTime};
+use crate::step_check::{Baseline, RejectedTime, Run};
 
 /// The name of the annotation.
 pub const ANNOTATION: &str = "sluice.dev/checkpoint";
@@ -55,6 +55,8 @@ struct StoredCheck {
     failure: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     retried_at: Option<Timestamp>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    runs: Vec<Run>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -103,6 +105,7 @@ pub fn read(metadata: &ObjectMeta) -> Option<Checkpoint> {
         started_at: it.started_at,
         retried_at: it.retried_at,
         failure: it.failure.as_deref().and_then(Reason::of),
+        runs: it.runs.iter().map(Into::into).collect(),
     });
     let last_checked = last_checked.map(|it| convert_past!(it, Past));
     Some(Checkpoint { history: (&history).into(), release, check, last_checked, follows_rejection })
@@ -123,6 +126,7 @@ pub fn text(checkpoint: &Checkpoint) -> String {
         started_at: it.started_at,
         retried_at: it.retried_at,
         failure: it.failure.map(|reason| reason.name().to_owned()),
+        runs: it.runs.iter().map(Into::into).collect(),
     });
     let last_checked = checkpoint.last_checked.clone().map(|it| convert_past!(it, StoredPast));
     let (history, follows_rejection) = ((&checkpoint.history).into(), checkpoint.follows_rejection);

@@ -29,7 +29,7 @@ fn is_name(text: &str) -> bool {
     text.len() <= LONGEST_NAME && is_word(text, |c| c.is_ascii_alphanumeric(), "-_.")
 }
 
-pub(crate) fn is_dns_label(text: &str) -> bool {
+pub fn is_dns_label(text: &str) -> bool {
     text.len() <= LONGEST_NAME && !text.contains('.') && is_dns_name(text)
 }
 

@@ -11,7 +11,7 @@ use crate::schema;
 #[serde(rename_all = "camelCase", default)]
 #[schemars(transform = schema::status)]
 pub struct StoredNotice {
-    /// Name of the Event. It is fixed in advance, so sending the notice twice makes one Event.
+    /// The Event's name, fixed in advance so that a repeat makes no second one.
     pub event: String,
     /// Position in the Event's series, from 1.
     pub count: i32,

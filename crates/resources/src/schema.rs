@@ -52,13 +52,20 @@ fn only_choice(property: &mut Map<String, Value>) {
     }
 }
 
-/// Like [`plain`], but removes all defaults.
+/// Like [`plain`], but without defaults, and without what only adds to a CRD's size: the formats that numbers have
+/// anyway, and a list's second description.
 pub(crate) fn status(schema: &mut Schema) {
     plain(schema);
     let properties = schema.get_mut("properties").and_then(Value::as_object_mut);
     for property in properties.into_iter().flat_map(|all| all.values_mut()) {
         if let Some(property) = property.as_object_mut() {
             property.remove("default");
+            if property.get("format").is_some_and(|it| it == "int64" || it == "double") {
+                property.remove("format");
+            }
+            if let Some(Value::Object(items)) = property.get_mut("items") {
+                items.remove("description");
+            }
         }
     }
 }

@@ -46,7 +46,7 @@ pub struct Report {
     pub pods: Vec<MovingPod>,
     /// The checks of the step.
     pub checks: Vec<CheckLine>,
-    /// When the step's checks were last retried. People are alerted to each attempt.
+    /// When the step's checks were last retried, or began to wait for an approval. People are alerted to each attempt.
     pub retried_at: Option<Timestamp>,
     /// Who started the rollout.
     pub launched_by: String,
@@ -150,7 +150,7 @@ impl ReportState {
 
 impl Report {
     /// The state, step and attempt, without progress.
-    pub(crate) fn situation(&self) -> String {
+    pub fn situation(&self) -> String {
         let step = self.step.map(|(step, _)| format!(" in step {step}"));
         let attempt = self.retried_at.map(|at| format!(" since {}", at.as_second()));
         format!("{}{}{}", self.state.words(), step.unwrap_or_default(), attempt.unwrap_or_default())

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use engine::analysis::{Answer, Pod, Series};
 use jiff::Timestamp;
 
-use crate::provider::Range;
+use crate::range::Range;
 
 /// What earlier looks at one rollout have learnt. It only saves requests, so losing it is harmless.
 #[derive(Debug, Default)]

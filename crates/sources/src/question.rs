@@ -5,6 +5,9 @@ use std::collections::BTreeMap;
 use engine::analysis::{Spec, Step, Variables};
 use jiff::Timestamp;
 
+/// By a Secret's name and key: the value, or why there is none.
+pub type SecretValues = BTreeMap<(String, String), Result<String, String>>;
+
 /// What a look is taken at.
 #[derive(Clone, Copy)]
 pub struct Question<'a> {
@@ -18,4 +21,8 @@ pub struct Question<'a> {
     pub at: Timestamp,
     /// By the name of a check with a `url`: the times of earlier looks, and whether each was a breach.
     pub calls: &'a BTreeMap<String, Vec<(Timestamp, bool)>>,
+    /// What the hooks' headers need.
+    pub secrets: &'a SecretValues,
+    /// Identifies the look or run among all others, and is the same if that is repeated.
+    pub key: &'a str,
 }

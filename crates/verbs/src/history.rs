@@ -130,7 +130,7 @@ async fn releases(session: &Session, found: &FoundRollout) -> Result<Vec<Release
         releases.push(ReleaseEntry {
             name: history.metadata.name.unwrap_or_default(),
             rollout_id: history.spec.rollout.map(|it| it.rollout_id).unwrap_or_default(),
-            version: resources::statefulset_rollout::pod_version(&template["template"]).version,
+            version: resources::version::pod_version(&template["template"]).version,
             phase: status.phase,
             steps: status.canary_steps.iter().map(|step| step.pods.len()).collect(),
             created: history.metadata.creation_timestamp.map(|time| time.0),

@@ -144,6 +144,6 @@ impl ShownRollout {
     fn attempt(&self) -> Value {
         let summary = self.summary();
         let check = summary.check.filter(|it| it.status.is_open());
-        json!(check.map(|it| (it.status.watch.since, it.has_failed())))
+        json!(check.map(|it| (it.status.watch.since, it.has_failed(), it.status.waiver_id())))
     }
 }

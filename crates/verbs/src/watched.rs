@@ -30,6 +30,8 @@ pub struct Watched {
     status: Option<CheckStatus>,
     /// The cluster's name in the rollout's annotation, or empty.
     cluster: String,
+    /// The value of `$version`.
+    version: String,
 }
 
 /// Where a step's times come from.
@@ -70,7 +72,10 @@ impl Watched {
         let status = status.map(|it| it.to_engine()).filter(CheckStatus::is_open);
         let cluster = &found.raw["metadata"]["annotations"][resources::checks::CLUSTER_ANNOTATION];
         let cluster = cluster.as_str().unwrap_or_default().to_owned();
-        Ok(workload.map(|workload| Self { workload, stable, status, cluster }))
+        Ok(workload.map(|workload| {
+            let version = resources::checks::version(workload.template());
+            Self { workload, stable, status, cluster, version }
+        }))
     }
 
     /// `deployment shop/web`.
@@ -84,7 +89,17 @@ impl Watched {
         let revision = self.status.as_ref().map_or(update, |it| &it.watch.revision);
         let pod_revision = self.status.as_ref().map_or(update, |it| &it.watch.pod_revision);
         let cluster = &self.cluster;
-        Variables { namespace, name, revision, pod_revision, cluster, cluster_label: None }
+        let (version, step) = (&self.version, self.status.as_ref().map_or(1, |it| it.watch.step));
+        Variables {
+            namespace,
+            name,
+            revision,
+            pod_revision,
+            version,
+            step,
+            cluster,
+            cluster_label: None,
+        }
     }
 
     /// The step's verdict, if no look can change it any more.

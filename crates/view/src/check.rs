@@ -1,7 +1,7 @@
 //! The checks of a rollout's current or last step.
 
-use engine::analysis::Verdict;
-use engine::checks::{CheckStatus, State};
+use engine::analysis::{Check, CheckSource, Spec, Verdict, When};
+use engine::checks::{CheckStatus, Run, State};
 use jiff::{SignedDuration, Timestamp};
 use kube::core::ObjectMeta;
 use objects::Front;
@@ -28,9 +28,10 @@ impl CheckView {
     /// `meta` is the rollout's.
     pub fn of(status: CheckStatus, meta: &ObjectMeta) -> Self {
         let request = resources::step_check::request(meta);
+        let names = |id: &String| [status.watch.id(), status.waiver_id()].contains(id);
         let skips =
-            request.skip == Some(status.watch.id()) && request.skip != status.inherited_skip;
-        let retries = status.has_failed() && request.retry == Some(status.watch.since);
+            request.skip.as_ref().is_some_and(names) && request.skip != status.inherited_skip;
+        let retries = status.can_be_retried() && request.retry == Some(status.watch.since);
         let skip = (skips && status.holds_step()).then_some(CheckRequest::Skip);
         let unseen = skip.or(retries.then_some(CheckRequest::Retry));
         Self { status, unseen }
@@ -46,9 +47,17 @@ impl CheckView {
         self.status.has_failed() && self.unseen.is_none()
     }
 
+    /// The name of the Job or hook that has failed, or that needs a retry for another reason.
+    pub fn failed_run(&self) -> Option<&str> {
+        let run = self.status.awaited_run();
+        run.filter(|it| it.can_be_retried() || it.result.verdict == Verdict::Failed).map(Run::name)
+    }
+
     /// The step that is checked: `step 2`, or `25%`.
     pub fn step(&self, front: Front) -> String {
         match front {
+            _ if self.status.watch.when == When::BeforeRelease => "the release's start".to_owned(),
+            _ if self.status.watch.when == When::AfterRelease => "the release's end".to_owned(),
             Front::StatefulsetRollout => format!("{}%", self.status.watch.step),
             Front::Rollout | Front::BatchRelease | Front::TrafficRouting => {
                 format!("step {}", self.status.watch.step)
@@ -81,6 +90,10 @@ impl CheckView {
             (State::Decided, ..) => return None,
             (State::Paused, ..) => "no looks while the rollout stands still".to_owned(),
             _ if status.taken_at.is_none() => "waits for its first look".to_owned(),
+            _ if let Some(run) = status.awaited_run() => {
+                format!("{} began {} ago", run.name(), age(run.since.min(now), now))
+            }
+            _ if status.watch.when == When::BeforeRelease => "no Pod moves yet".to_owned(),
             (_, _, Some(left)) => format!("at least {} left", span(left.as_secs())),
             (_, Verdict::Watching, None) if status.watch.reached_at.is_none() => {
                 "its time starts when the step's Pods are ready".to_owned()
@@ -91,6 +104,60 @@ impl CheckView {
 
     fn duration(&self) -> SignedDuration {
         SignedDuration::from_secs(self.status.duration_seconds.into())
+    }
+}
+
+/// What a check does and how long that takes, for plans and rehearsals.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct PlannedCheck {
+    pub name: String,
+    /// Its place in the release.
+    pub when: &'static str,
+    /// The longest that a Job or one call may take, or about how long a metric is watched. Absent for a person.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub seconds: Option<i64>,
+    /// The same as a sentence without its stop.
+    pub message: String,
+}
+
+impl PlannedCheck {
+    /// `check` is one of `spec`'s.
+    pub fn of(spec: &Spec, check: &Check) -> Self {
+        let (what, limit) = match &check.source {
+            CheckSource::Job(job) => {
+                (format!("runs a Job from CronJob {}", job.cron_job), Some(job.timeout_seconds))
+            }
+            CheckSource::Hook(hook) => {
+                (format!("calls {} {}", hook.method, hook.url), Some(hook.timeout_seconds))
+            }
+            CheckSource::Query(_) if check.runs_once() => ("asks its query".to_owned(), None),
+            CheckSource::Query(_) => ("watches its metric".to_owned(), None),
+            CheckSource::Approval => ("waits for `sluice approve`".to_owned(), None),
+        };
+        let (seconds, time) = match limit.map(i64::from) {
+            _ if !check.runs_once() => {
+                let seconds = spec.watch_time(check).as_secs();
+                (Some(seconds), format!(", for about {}", span(seconds)))
+            }
+            Some(seconds) => (Some(seconds), format!(", for up to {}", span(seconds))),
+            None => (None, String::new()),
+        };
+        let steps = Vec::from_iter(check.steps.iter().map(u32::to_string)).join(", ");
+        let steps = if steps.is_empty() { "each step".to_owned() } else { format!("step {steps}") };
+        let place = match check.when {
+            When::BeforeTraffic => format!("before the traffic of {steps}"),
+            When::DuringStep => format!("during {steps}"),
+            other => other.words().to_owned(),
+        };
+        let (name, when) = (check.name.clone(), check.when.name());
+        Self { message: format!("{name} {what} {place}{time}"), name, when, seconds }
+    }
+
+    /// Those that a step's own time does not cover.
+    pub fn besides_steps(spec: &Spec) -> Vec<Self> {
+        let others = spec.checks.iter().filter(|it| !it.watches(When::DuringStep));
+        others.map(|check| Self::of(spec, check)).collect()
     }
 }
 

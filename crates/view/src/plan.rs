@@ -165,7 +165,9 @@ pub fn with_traffic(mut steps: Vec<StepView>, rollout: &Rollout) -> Vec<StepView
 fn step_state(state: &RolloutState, index: usize) -> StepProgress {
     let (current, progress) = match *state {
         RolloutState::Updating(step) => (step, StepProgress::Updating),
-        RolloutState::Checking(step, _) => (step, StepProgress::Checking),
+        RolloutState::Checking(step, _) | RolloutState::CheckApproval(step, _) => {
+            (step, StepProgress::Checking)
+        }
         RolloutState::CheckFailed(step) => (step, StepProgress::CheckFailed),
         RolloutState::Approval(step) => (step, StepProgress::Approval),
         RolloutState::TimedPause(step, _) => (step, StepProgress::TimedPause),

@@ -3,7 +3,7 @@
 use objects::Kind;
 use resources::rejection;
 use resources::rollout::names::{ABORTED, CONTROL_INFO, IN_PROGRESSING};
-use resources::statefulset_rollout::pod_version;
+use resources::version::pod_version;
 use serde_json::{Map, Value, json};
 
 use crate::rejected::record_beside;

@@ -85,9 +85,23 @@ prometheus:
   # A Secret with a client certificate in `tls.crt` and its key in `tls.key`.
   clientCertSecret: ""
 
+# More providers by name, each with `prometheus` or `datadog`, as --metric-providers takes them.
+metricProviders: {}
+
+# A Secret for the files that they name, mounted at /etc/sluice/providers.
+metricProvidersSecret: ""
+
 checks:
   # The hosts that a check's `url` may name, as HOST or HOST:PORT.
   allow: []
+  # Let checks run Jobs from suspended CronJobs.
+  jobs: false
+  # Let the operator read Secrets, so that hooks can send those that are labelled for it.
+  secrets: false
+
+notifications:
+  # A Secret whose key `url` gets the events of all rollouts, signed with its key `secret`.
+  existingSecret: ""
 
 callback:
   # The hosts that callbacks may go to. This chart's release API is added.

@@ -8,9 +8,9 @@ use controller::{Callbacks, Integrations, SlackSettings};
 use fakeservices::Services;
 use futures::StreamExt;
 use outbound::{Client, Secret};
-use sources::{Prometheus, Sources};
 use simcluster::json::{Value, json};
 use slack::Workspace;
+use sources::{Prometheus, Provider, Sources};
 use tokio::task::JoinHandle;
 
 use crate::Harness;
@@ -24,12 +24,10 @@ pub fn integrations(services: &Services) -> Integrations {
     let url = || services.url.parse().expect("a URL");
     Integrations {
         consul: Some(Consul::new(client.clone(), url())),
-        checks: Sources {
-            metrics: Some(Arc::new(Prometheus::new(client.clone(), url()))),
-            ..Sources::default()
-        },
+        checks: Sources::of_prometheus(Provider::new(Prometheus::new(client.clone(), url()))),
         slack: Some(SlackSettings { workspace, cluster: "test".to_owned() }),
         callbacks: Some(Callbacks::to_loopback(client, "test")),
+        notifications: None,
     }
 }
 

@@ -206,7 +206,7 @@ pub(crate) const FLOORS: &[Floor] = &[
     Floor {
         name: "sources",
         floor: 1,
-        holds: "the data of checks: range queries to Prometheus, and calls to URLs",
+        holds: "the data of checks: metric providers and hooks",
         must_not_reach: &["kube", "axum", "clap", "aws-lc-rs", "openssl"],
         must_not_name: &[],
         must_not_say: &["std::env", "HashMap", "HashSet", "Timestamp::now"],

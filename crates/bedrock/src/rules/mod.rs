@@ -169,8 +169,8 @@ fn containers(bedrock: &Bedrock, service: &ServiceSpec, path: &str, out: &mut Mi
 
 /// Checks that a launch supplies the image, or that it has a version of its own.
 fn known_image(bedrock: &Bedrock, image: &str, path: &str, out: &mut Mistakes) -> bool {
-    let is_known = bedrock.images.contains_key(image)
-        || !resources::statefulset_rollout::image_version(image).is_empty();
+    let is_known =
+        bedrock.images.contains_key(image) || !resources::version::image_version(image).is_empty();
     if !is_known && !out.is_full() {
         let remedy = match nearest(image, &names(bedrock.images.keys())) {
             Some(near) => format!("Write {near:?}."),

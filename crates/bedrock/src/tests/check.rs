@@ -49,6 +49,32 @@ fn a_check_becomes_a_resource_that_the_rollout_names() {
 }
 
 #[test]
+fn jobs_hooks_approvals_and_datadog_get_the_resource_s_keys_and_a_body_keeps_its_own() {
+    let more = [
+        "{name: go, approval: true}",
+        "{name: migrate, when: BeforeRelease, job: {cron_job: migrate, release_image: true}}",
+        "{name: smoke, url: 'http://a', body: {dry_run: [{maxAge: 1}]}, expect: {field: a, equals: {is_ok: true}}, \
+         headers: [{name: A, value_from: {secret_key_ref: {name: a, key: b}}}]}",
+        "{name: cpu, datadog: {query: 'avg:a{*} by {v}', version_tag: v}}",
+    ];
+    let file = CHECKED.to_owned() + &more.map(|it| format!("              - {it}\n")).concat();
+    let check = all_objects(&file)["web prod east"]["check"].take();
+    let header = json!({"name": "A", "valueFrom": {"secretKeyRef": {"name": "a", "key": "b"}}});
+    assert_eq!(
+        check["spec"]["checks"].as_array().unwrap()[2..],
+        [
+            json!({"name": "go", "approval": true}),
+            json!({"name": "migrate", "when": "BeforeRelease", "job": {"cronJob": "migrate", "releaseImage": true}}),
+            json!({"name": "smoke", "url": "http://a", "body": {"dry_run": [{"maxAge": 1}]},
+                "expect": {"field": "a", "equals": {"is_ok": true}}, "headers": [header]}),
+            json!({"name": "cpu", "datadog": {"query": "avg:a{*} by {v}", "versionTag": "v"}}),
+        ]
+    );
+    let errors = parse(&file.replace("cron_job", "cronJob")).unwrap_err();
+    assert_eq!((errors[0].line, &*errors[0].remedy), (23, "Write \"cron_job\"."));
+}
+
+#[test]
 fn a_file_has_every_field_of_the_resource() {
     let keys = |schema: &Value| {
         let keys =

@@ -46,6 +46,14 @@ pub(crate) struct InstallArgs {
     #[arg(long)]
     istio: bool,
 
+    /// Let checks run Jobs from suspended CronJobs
+    #[arg(long)]
+    check_jobs: bool,
+
+    /// Let the operator read Secrets, so that hooks can send those that are labelled for it
+    #[arg(long)]
+    check_secrets: bool,
+
     /// As --traffic-routing, and also this kind, which a script rewrites; PLURAL.GROUP, may be repeated
     #[arg(long, value_name = "CRD")]
     custom_kind: Vec<CustomKind>,
@@ -109,6 +117,8 @@ impl InstallArgs {
             image: self.image.clone(),
             traffic_routing: self.traffic_routing,
             istio: self.istio,
+            check_jobs: self.check_jobs,
+            check_secrets: self.check_secrets,
             custom_kinds: self.custom_kind.clone(),
             only,
         }

@@ -1,8 +1,8 @@
 //! `docs/reference/permissions.md`: the operator's RBAC rules.
 
 use operator::permissions::{
-    AUTHORITY, CUSTOM_VERBS, ELECTION, ISTIO, ISTIO_LOOKUPS, NODES, OWNERSHIP, REGISTRATION, Rule,
-    SERVED, TRAFFIC, TRAFFIC_LOOKUPS,
+    AUTHORITY, CUSTOM_VERBS, ELECTION, HOOK_SECRETS, ISTIO, ISTIO_LOOKUPS, JOBS, NODES, OWNERSHIP,
+    REGISTRATION, Rule, SERVED, TRAFFIC, TRAFFIC_LOOKUPS,
 };
 
 const INTRODUCTION: &str = "\
@@ -12,7 +12,7 @@ Everything that the operator's ServiceAccount `sluice` may do, and why. A test r
 exactly these roles, and fails on a forbidden request or an unused permission.";
 
 /// Heading, role and rules.
-fn sections() -> [(&'static str, &'static str, &'static [Rule]); 11] {
+fn sections() -> [(&'static str, &'static str, &'static [Rule]); 13] {
     [
         ("Served namespaces", "ClusterRole `sluice`; with `--namespace-only`, a Role.", SERVED),
         (
@@ -53,6 +53,16 @@ fn sections() -> [(&'static str, &'static str, &'static [Rule]); 11] {
                 name: None,
                 why: "write what a script returns, and restore the object",
             }],
+        ),
+        (
+            "Jobs of checks",
+            "Only with `checks.jobs` or `--check-jobs`, in the same role as the served namespaces.",
+            JOBS,
+        ),
+        (
+            "Secrets of hooks",
+            "Only with `checks.secrets` or `--check-secrets`, in the same role.",
+            HOOK_SECRETS,
         ),
         ("Leader election", "Role `sluice-own`, in the operator's namespace.", ELECTION),
         ("Webhook certificates", "Role `sluice-own`, if the webhook is on.", AUTHORITY),

@@ -1,6 +1,6 @@
 //! The table of a step's checks, and the time that they take.
 
-use engine::analysis::{Forecast, Number, Reason, Spec, Verdict};
+use engine::analysis::{Forecast, Number, Reason, Spec, Verdict, When};
 use resources::checks::CheckReport;
 use view::age::span;
 
@@ -25,11 +25,14 @@ pub(crate) fn table<'a>(checks: impl IntoIterator<Item = &'a CheckReport>, paint
 
 /// What a plan says after a RolloutCheck's name. `step` is the word for one.
 pub(crate) fn timing(spec: &Spec, step: &str, forecasts: &[Forecast]) -> String {
-    let names = Vec::from_iter(spec.checks.iter().map(|it| it.name.as_str())).join(", ");
+    let watching = spec.checks.iter().filter(|it| it.watches(When::DuringStep));
+    let names = Vec::from_iter(watching.map(|it| it.name.as_str())).join(", ");
     let times = || forecasts.iter().map(|it| it.time);
     let longest = times().max().unwrap_or(spec.time_per_step());
     let time = span(longest.as_secs());
-    if longest.is_zero() {
+    if names.is_empty() {
+        format!("watches no metric during a {step}")
+    } else if longest.is_zero() {
         format!("({names}) holds no {step} of this plan")
     } else if times().all(|it| it == longest) {
         format!("({names}) holds each {step} for about {time} after its Pods are ready")

@@ -21,9 +21,10 @@ pub(crate) fn of(all: &Summary) -> Mark {
         RolloutState::Healthy => at_rest(all),
         // A StatefulsetRollout is done at its percentage.
         RolloutState::Approval(_) if all.is_partial => at_rest(all),
-        RolloutState::Approval(_) | RolloutState::Paused(_) | RolloutState::Blocked(_) => {
-            ("‖", Tone::Busy)
-        }
+        RolloutState::Approval(_)
+        | RolloutState::CheckApproval(..)
+        | RolloutState::Paused(_)
+        | RolloutState::Blocked(_) => ("‖", Tone::Busy),
         RolloutState::Unseen | RolloutState::NoWorkload | RolloutState::Disabled => {
             ("·", Tone::Faint)
         }

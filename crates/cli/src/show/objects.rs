@@ -4,6 +4,7 @@ use bedrock::{Objects, ServiceKind, forecast_phases};
 use resources::checks::RolloutCheck;
 use serde::Deserialize;
 use serde_json::Value;
+use view::check::PlannedCheck;
 
 use super::counted;
 use super::paint::Paint;
@@ -50,7 +51,10 @@ fn check_times(objects: &Objects, phases: &[u8]) -> Option<Vec<String>> {
     let exceptions = phases.iter().zip(&forecasts).filter_map(|(phase, forecast)| {
         super::checks::exceptions(&format!("Phase {phase}%"), forecast)
     });
-    Some([timing].into_iter().chain(exceptions).map(|line| line + ".").collect())
+    let others = PlannedCheck::besides_steps(&spec)
+        .into_iter()
+        .map(|it| format!("The check {}", it.message));
+    Some([timing].into_iter().chain(others).chain(exceptions).map(|line| line + ".").collect())
 }
 
 fn details(object: &Value, phases: &[u8]) -> String {

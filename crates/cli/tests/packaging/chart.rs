@@ -47,6 +47,8 @@ fn the_chart_installs_what_sluice_install_does() {
         crds: true,
         traffic_routing: false,
         istio: false,
+        check_jobs: false,
+        check_secrets: false,
         custom_kinds: Vec::new(),
     };
     let mut manifests = install.manifests();
@@ -70,6 +72,34 @@ fn the_chart_installs_what_sluice_install_does() {
 
 #[test]
 #[ignore = "needs helm"]
+fn jobs_secrets_providers_and_notifications_are_off_until_a_value_asks_for_them() {
+    let shell = Shell::new();
+    let values = "--set checks.jobs=true,checks.secrets=true,notifications.existingSecret=notify \
+        --set metricProviders.eu.datadog.apiKeyFile=/etc/sluice/providers/api-key,metricProvidersSecret=keys";
+    let (plain, chart) = (render(&shell, ""), render(&shell, values));
+    let rules = |chart: &[Value]| items(&find(chart, "ClusterRole", "sluice")["rules"]).to_vec();
+    let names = |rules: &[Value]| {
+        Vec::from_iter(rules.iter().map(|it| text(&it["resources"][0]).to_owned()))
+    };
+    assert_eq!(
+        names(&rules(&chart)[rules(&plain).len()..]),
+        ["cronjobs", "jobs", "services", "secrets"]
+    );
+    assert!(names(&rules(&plain)).iter().all(|it| !["jobs", "secrets"].contains(&it.as_str())));
+
+    let pod = &find(&chart, "Deployment", "sluice")["spec"]["template"];
+    let settings = text(&pod["metadata"]["annotations"]["sluice.dev/metric-providers"]);
+    assert_eq!(settings, r#"{"eu":{"datadog":{"apiKeyFile":"/etc/sluice/providers/api-key"}}}"#);
+    let variable =
+        |name: &str| items(&container(&chart)["env"]).iter().find(|it| it["name"] == name).unwrap();
+    assert_eq!(variable("SLUICE_METRIC_PROVIDERS")["value"], "/etc/sluice/settings/providers.yaml");
+    assert_eq!(variable("SLUICE_NOTIFY_SECRET_FILE")["value"], "/etc/sluice/secrets/notify-secret");
+    assert_eq!(variable("SLUICE_NOTIFY_URL")["valueFrom"]["secretKeyRef"]["name"], "notify");
+    assert_eq!(items(&pod["spec"]["volumes"]).len(), 3);
+}
+
+#[test]
+#[ignore = "needs helm"]
 fn traffic_routing_adds_the_rules_that_sluice_install_adds() {
     let install = |traffic_routing, istio, kind: Option<&str>| {
         Install {
@@ -79,6 +109,8 @@ fn traffic_routing_adds_the_rules_that_sluice_install_adds() {
             crds: false,
             traffic_routing,
             istio,
+            check_jobs: false,
+            check_secrets: false,
             custom_kinds: Vec::from_iter(kind.map(|it| it.parse().unwrap())),
         }
         .manifests()

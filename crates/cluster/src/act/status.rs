@@ -6,8 +6,7 @@
 //! We use PUT rather than PATCH: the conflict keeps a second leader from acting, and stale fields
 //! get removed. The API server ignores everything but the status.
 
-use std::collections::BTreeMap;
-
+use engine::checks::CheckStatus;
 use engine::front::{batch_release, rollout, traffic_routing};
 use engine::world::Uid;
 use http::Method;
@@ -32,6 +31,7 @@ use crate::observe;
 use crate::wire::{self, ApiRequest, Content};
 
 const CHECK: &str = "check";
+const RUNS: &str = "check.runs";
 
 /// Writes the status of a `StatefulsetRollout`, remembers it until the watch shows it, and returns
 /// the new resourceVersion.
@@ -50,7 +50,7 @@ pub async fn statefulset_rollout(
         uid: &observed.uid,
         resource_version: &observed.resource_version,
         spec: &observed.rollout.spec,
-        needs: &[(CHECK, status.check.is_some())],
+        needs: &[(CHECK, status.check.is_some()), (RUNS, has_runs(status.check.as_ref()))],
     };
     let mut status = statefulset_rollout::status(status, &observed.rollout);
     status.notices = notices.to_vec();
@@ -58,8 +58,11 @@ pub async fn statefulset_rollout(
         statefulset_rollout::queue_callback(&mut status, &observed.rollout);
     }
     status.record_slack(observed.slack.clone().map(|it| it.message));
+    status.notifications =
+        observed.notifications.clone().map(|it| it.message).or(status.notifications);
     let version = put::<StatefulsetRollout>(api_client, caches, target, status).await?;
     caches.stored_slack(&observed.uid, observed.slack.as_ref());
+    caches.wrote_notifications(&observed.uid, observed.notifications.as_ref());
     Ok(version)
 }
 
@@ -79,14 +82,21 @@ pub async fn rollout(
         uid: &observed.uid,
         resource_version: &observed.resource_version,
         spec: &observed.rollout.spec,
-        needs: &[(CHECK, status.check.is_some()), ("sharedRouting", status.shared.is_some())],
+        needs: &[
+            (CHECK, status.check.is_some()),
+            (RUNS, has_runs(status.check.as_ref())),
+            ("sharedRouting", status.shared.is_some()),
+        ],
     };
     let mut status =
         rollout_status(status, observed.rollout.status.as_ref(), observed.rollout.spec.style());
     status.notices = notices.to_vec();
     status.record_slack(observed.slack.clone().map(|it| it.message));
+    status.notifications =
+        observed.notifications.clone().map(|it| it.message).or(status.notifications);
     let version = put::<Rollout>(api_client, caches, target, status).await?;
     caches.stored_slack(&observed.uid, observed.slack.as_ref());
+    caches.wrote_notifications(&observed.uid, observed.notifications.as_ref());
     Ok(version)
 }
 
@@ -160,7 +170,39 @@ struct Body<'a, Spec, Status> {
 #[serde(default)]
 struct Written {
     metadata: WrittenMeta,
-    status: BTreeMap<String, IgnoredAny>,
+    status: WrittenStatus,
+}
+
+/// The fields that an older CRD drops.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct WrittenStatus {
+    check: Option<WrittenCheck>,
+    shared_routing: Option<IgnoredAny>,
+    rollouts: Option<IgnoredAny>,
+    routes: Option<IgnoredAny>,
+}
+
+#[derive(Deserialize)]
+struct WrittenCheck {
+    runs: Option<IgnoredAny>,
+}
+
+impl WrittenStatus {
+    fn has(&self, field: &str) -> bool {
+        match field {
+            CHECK => self.check.is_some(),
+            RUNS => self.check.as_ref().is_some_and(|it| it.runs.is_some()),
+            "sharedRouting" => self.shared_routing.is_some(),
+            "rollouts" => self.rollouts.is_some(),
+            "routes" => self.routes.is_some(),
+            _ => false,
+        }
+    }
+}
+
+fn has_runs(check: Option<&CheckStatus>) -> bool {
+    check.is_some_and(|it| !it.runs.is_empty())
 }
 
 #[derive(Default, Deserialize)]
@@ -209,7 +251,7 @@ where
         let message = "it has no metadata.resourceVersion".to_owned();
         return Err(Error::Unreadable { object, message });
     }
-    if let Some(&(field, _)) = needs.iter().find(|it| it.1 && !written.status.contains_key(it.0)) {
+    if let Some(&(field, _)) = needs.iter().find(|it| it.1 && !written.status.has(it.0)) {
         let remedy = match field {
             CHECK => "upgrade the CRDs, or remove the annotation sluice.dev/check",
             _ => "apply the output of `sluice crds`",

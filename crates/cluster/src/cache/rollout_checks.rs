@@ -64,6 +64,11 @@ impl RolloutChecks {
         Some(Err(format!("RolloutCheck {key} {problem}")))
     }
 
+    /// The RolloutCheck that a subject needs.
+    pub(crate) fn needed_by(&self, subject: &Subject) -> Option<&Key> {
+        self.named_by.get(subject)
+    }
+
     /// Identifies the spec of this name, if there is one.
     pub(crate) fn hash(&self, key: &Key) -> Option<String> {
         self.table.get(key).map(|it| it.hash.clone())
@@ -83,7 +88,7 @@ impl RolloutChecks {
 
 impl Caches {
     /// The cluster's name in a rollout's annotation.
-    pub fn cluster_name(&self, subject: &Subject) -> Option<String> {
+    pub(crate) fn cluster_name(&self, subject: &Subject) -> Option<String> {
         let stores = self.lock();
         let meta = match subject.front {
             Front::StatefulsetRollout => &stores.statefulset_rollouts.get(&subject.key)?.meta,

@@ -1,10 +1,10 @@
-//! What the next look at a rollout needs, from the caches.
+//! What the next look at a rollout needs, and what its runs do, from the caches.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use engine::analysis::{Spec, Step};
-use engine::checks::{CheckRecord, CheckStatus, Watch};
+use engine::analysis::{CheckResult, Spec, Step, Variables};
+use engine::checks::{CheckRecord, CheckStatus, Intent, Run, Watch};
 use engine::world::{self, Uid};
 use jiff::Timestamp;
 use objects::cached::CachedReplicaSet;
@@ -12,6 +12,7 @@ use objects::cached::meta::Meta;
 use objects::key::Key;
 use objects::subject::{Front, Subject, WorkloadKey};
 use objects::workload::Snapshot;
+use serde_json::Value;
 
 use crate::cache::{Caches, Stores};
 
@@ -28,6 +29,39 @@ pub struct Wanted {
     pub spec: Result<Arc<Spec>, String>,
     /// Identifies that spec.
     pub spec_hash: Option<String>,
+    /// The stored results that a look shows.
+    pub runs: Vec<CheckResult>,
+}
+
+/// The release that a rollout's checks are about.
+pub struct CheckedRelease {
+    /// The rollout's UID.
+    pub uid: Uid,
+    /// Its place in the release.
+    pub watch: Watch,
+    /// Its RolloutCheck, if that is valid.
+    pub spec: Option<Arc<Spec>>,
+    /// The workload's `spec`; `None` if it is gone.
+    pub workload: Option<Value>,
+    key: Key,
+    version: String,
+    cluster: String,
+}
+
+impl CheckedRelease {
+    /// The values for queries and hooks.
+    pub fn variables(&self) -> Variables<'_> {
+        Variables {
+            namespace: &self.key.namespace,
+            name: &self.key.name,
+            revision: &self.watch.revision,
+            pod_revision: &self.watch.pod_revision,
+            version: &self.version,
+            step: self.watch.step,
+            cluster: &self.cluster,
+            cluster_label: None,
+        }
+    }
 }
 
 /// By the name of a check: the times of its recorded looks, and whether its number was above zero. For a `url`
@@ -52,7 +86,34 @@ impl Caches {
         let watch = status.wanted()?.clone();
         let (checks, key) = (&stores.rollout_checks, Key::new(&subject.key.namespace, &watch.name));
         let (spec, spec_hash) = (checks.spec(&key)?, checks.hash(&key));
-        Some(Wanted { uid: Uid::from(uid), workload: workload.clone(), watch, spec, spec_hash })
+        let (uid, workload, runs) = (Uid::from(uid), workload.clone(), status.run_results());
+        Some(Wanted { uid, workload, watch, spec, spec_hash, runs })
+    }
+
+    /// The runs that a task has yet to bring to their end. This too can follow every reconcile.
+    pub fn open_runs(&self, subject: &Subject) -> Vec<(Run, Intent)> {
+        self.lock().check_status(subject).map(|(.., status)| status.open_runs()).unwrap_or_default()
+    }
+
+    /// `None` if the rollout is gone, or has never had checks.
+    pub fn checked_release(&self, subject: &Subject) -> Option<CheckedRelease> {
+        let cluster = self.cluster_name(subject).unwrap_or_default();
+        let stores = self.lock();
+        let (uid, key, CheckStatus { watch, .. }) = stores.check_status(subject)?;
+        let workload = stores.snapshot(key).map(|mut it| it.object["spec"].take());
+        let spec = stores.rollout_checks.spec(&Key::new(&subject.key.namespace, &watch.name));
+        Some(CheckedRelease {
+            uid: Uid::from(uid),
+            watch,
+            spec: spec.and_then(Result::ok),
+            key: key.key.clone(),
+            version: workload
+                .as_ref()
+                .map(|it| resources::checks::version(&it["template"]))
+                .unwrap_or_default(),
+            workload,
+            cluster,
+        })
     }
 
     /// The step with its Pods as they are now, and whether the workload lacks any. `None` if the status has moved on.

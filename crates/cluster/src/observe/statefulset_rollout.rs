@@ -20,9 +20,10 @@ use serde_json::Value;
 use tracing::warn;
 
 use crate::cache::placement::{PlacementBasis, engine_rules};
-use crate::cache::readings::SlackReceipt;
+use crate::cache::readings::{Receipt, SlackReceipt};
 use crate::cache::resource::Resource;
 use crate::cache::{Caches, Stores};
+use resources::notifications::Notifications;
 
 /// An observed rollout: the engine's input, and the data needed to act on its decision.
 #[derive(Clone, Debug)]
@@ -36,6 +37,8 @@ pub struct Observed {
     pub resource_version: String,
     /// What the next status write records of Slack.
     pub slack: Option<SlackReceipt>,
+    /// The same of notifications.
+    pub notifications: Option<Receipt<Notifications>>,
     /// The rollout, with the status that goes with `resource_version`.
     pub rollout: Arc<StatefulsetRollout>,
     /// Whether receipts were added to that status, so that it has to be written even if nothing else changes.
@@ -105,6 +108,7 @@ pub fn observe(
         rollback_source,
         key: key.clone(),
         slack: stores.slack_receipt(&seen.meta.uid),
+        notifications: stores.notifications_receipt(&seen.meta.uid),
         uid,
         new_receipts,
         resource_version,
@@ -253,7 +257,7 @@ impl Related<'_> {
             } else {
                 stores.discovery(seen, cached)
             },
-            checks: stores.checks(&rollout.metadata),
+            checks: stores.checks(&seen.subject(), &rollout.metadata),
             outcome,
             settings: *settings,
             rollout: asked,

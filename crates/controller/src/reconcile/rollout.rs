@@ -82,7 +82,8 @@ impl Resource for Observed {
                 .canary
                 .as_ref()
                 .is_some_and(|it| it.state == StepState::StepUpgrade),
-            new_receipts: self.slack.as_ref().is_some_and(|it| !it.stored),
+            new_receipts: self.slack.as_ref().is_some_and(|it| !it.stored)
+                || self.notifications.as_ref().is_some_and(|it| !it.stored),
             events: decision.notices.iter().map(|it| to_event(it.clone(), "Release")).collect(),
             action: decision.action.clone(),
             wake: earlier(decision.wake, earlier(manager_until, contested_until)),

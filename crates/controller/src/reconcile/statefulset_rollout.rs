@@ -79,7 +79,9 @@ impl Resource for Observed {
         Plan {
             change: new.change(old),
             gathers_counts: false,
-            new_receipts: self.new_receipts || self.slack.as_ref().is_some_and(|it| !it.stored),
+            new_receipts: self.new_receipts
+                || self.slack.as_ref().is_some_and(|it| !it.stored)
+                || self.notifications.as_ref().is_some_and(|it| !it.stored),
             events: events.collect(),
             action,
             wake,

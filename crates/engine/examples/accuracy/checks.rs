@@ -1,8 +1,7 @@
 //! Six checks like the guide's, and what Prometheus would answer to them.
 
 use engine::analysis::{
-    Answer, Check, CheckSource, Number, OnNoData, Parts, Query, Rule, Series, Spec, Tolerance,
-    Worse,
+    Answer, Check, CheckSource, Number, Parts, Query, Rule, Series, Spec, Tolerance, Worse,
 };
 
 use crate::fleet::time;
@@ -51,7 +50,7 @@ pub(crate) fn answered(pods: &[(String, Reports)]) -> (Spec, Vec<Answer>) {
     ];
     let check = |(index, (query, answer))| {
         let (name, source) = (format!("check-{index}"), CheckSource::Query(query));
-        (Check { name, source, on_no_data: OnNoData::Hold, steps: Vec::new() }, answer)
+        (Check::new(&name, source), answer)
     };
     let (checks, answers) = all.into_iter().enumerate().map(check).unzip();
     (Spec { checks, ..Spec::default() }, answers)

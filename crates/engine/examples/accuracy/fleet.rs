@@ -4,8 +4,8 @@ use std::f64::consts::TAU;
 use std::ops::Range;
 
 use engine::analysis::{
-    Answer, Check, CheckSource, Number, OnNoData, Parts, Pod, Query, Rule, Series, Spec, Step,
-    Tolerance, Verdict, Worse, replay,
+    Answer, Check, CheckSource, Number, Parts, Pod, Query, Rule, Series, Spec, Step, Tolerance,
+    Verdict, Worse, replay,
 };
 use fastrand::Rng;
 use jiff::{SignedDuration, Timestamp};
@@ -225,7 +225,7 @@ fn check(of: Trait) -> Check {
         Rule::Compare { worse, tolerance: amount.map(Tolerance::Amount).unwrap_or_default() };
     let query = "sum by (pod) (rate(metric{$pods}[2m]))".to_owned();
     let source = CheckSource::Query(Query { query, rule, ..Query::default() });
-    Check { name: "metric".to_owned(), source, on_no_data: OnNoData::Hold, steps: Vec::new() }
+    Check::new("metric", source)
 }
 
 pub(crate) fn time(minute: i64) -> Timestamp {

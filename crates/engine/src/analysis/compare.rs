@@ -26,6 +26,8 @@ pub(super) struct Margin {
     pub(super) worse: Worse,
     pub(super) tolerance: Tolerance,
     pub(super) is_ratio: bool,
+    /// Whether all Pods of a version share one series.
+    pub(super) by_version: bool,
     pub(super) expected: Expected,
 }
 
@@ -93,7 +95,14 @@ impl Comparison {
         let gap = mean(updated.iter().map(|(score, _)| *score))? - median(stable.iter().copied())?;
         let levels: Vec<f64> = kept.iter().map(|tick| self.levels[tick]).collect();
         let level = mean(levels.iter().copied())?;
-        let noise = self.noise(updated.len(), &stable)?;
+        let noise = match self.margin.by_version {
+            // There are no Pods to differ from each other, so the gap's own scatter has to do.
+            true => {
+                let gaps = Vec::from_iter(kept.iter().filter_map(|tick| mean(excesses(*tick))));
+                ninth_decile(distances(&gaps))? / 2.0
+            }
+            false => self.noise(updated.len(), &stable)?,
+        };
         let (margin, Expected { likely, possible, noise: noisier, .. }) =
             (self.margin, self.margin.expected);
         let room = margin.tolerance(&levels, possible) + 2.0 * noise * possible * noisier;

@@ -54,8 +54,9 @@ impl<'a> Evidence<'a> {
         let method = match check.rule() {
             Rule::Compare { worse, tolerance } => {
                 let is_ratio = check.query().is_some_and(Query::is_ratio);
-                let margin =
-                    Margin { worse, tolerance, is_ratio, expected: Expected::of(check, step) };
+                let by_version = check.query().is_some_and(|it| it.version_tag().is_some());
+                let expected = Expected::of(check, step);
+                let margin = Margin { worse, tolerance, is_ratio, by_version, expected };
                 if scope::uses_history(check, step) {
                     Method::Before(Before::new(&samples, margin)?)
                 } else {

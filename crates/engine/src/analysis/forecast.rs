@@ -4,7 +4,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::load::Expected;
 use super::scope::{self, Skip};
-use super::{Baseline, Check, Pod, Routing, Spec, Step, Traffic};
+use super::{Baseline, Check, Pod, Routing, Spec, Step, Traffic, When};
 use crate::names::names;
 
 /// Only the sides' proportion matters, so larger steps are scaled down to this many Pods a side.
@@ -54,14 +54,13 @@ pub fn forecast(spec: &Spec, steps: &[StepShape], compared: &[String]) -> Vec<Fo
     let of_step = |shape: &StepShape| {
         let step = shape.reached(&compared);
         let mut forecast = Forecast { time: SignedDuration::ZERO, exceptions: Vec::new() };
-        for check in &spec.checks {
+        for check in spec.checks.iter().filter(|it| it.watches(When::DuringStep)) {
             let exception = exception(check, &step);
             if let Some((treatment, why)) = exception {
                 forecast.add(check, treatment, why);
             }
             if !matches!(exception, Some((Treatment::Skipped, _))) {
-                let time = spec.settling(check).saturating_add(spec.duration());
-                forecast.time = forecast.time.max(time);
+                forecast.time = forecast.time.max(spec.watch_time(check));
                 let is_open = step.has_stable_side() && Expected::of(check, &step).is_vague;
                 compared.extend((!is_open).then(|| check.name.clone()));
             }

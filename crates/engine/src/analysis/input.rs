@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use jiff::Timestamp;
 
+use super::{CheckResult, When};
+
 /// How many stable Pods a [`Baseline`] names.
 pub const BASELINE_PODS: usize = 10;
 /// How many Pods of each revision [`Step::sample`] has.
@@ -28,6 +30,10 @@ pub struct Step {
     pub baseline: Option<Baseline>,
     /// Whether a person decides what follows the step.
     pub awaits_approval: bool,
+    /// How far the release has come; `None` if no operator follows it, so that every check applies.
+    pub when: Option<When>,
+    /// Where the checks that [run once](super::Check::runs_once) stand, if they have begun.
+    pub runs: Vec<CheckResult>,
 }
 
 /// A Pod of the workload.
@@ -129,7 +135,7 @@ impl Step {
 pub struct Parts {
     /// The series of `dividedBy`.
     pub denominator: Option<Vec<Series>>,
-    /// Those of [`Query::unlabelled`](super::Query::unlabelled).
+    /// The numerator over the series that lack a label by which it selects.
     pub unlabelled: Option<Vec<Series>>,
 }
 
@@ -151,7 +157,7 @@ pub enum Answer {
         series: Vec<Series>,
         /// Only for a ratio.
         parts: Parts,
-        /// What Prometheus warned of.
+        /// What the provider warned of.
         warnings: Vec<String>,
     },
     /// The results of a URL.
@@ -159,7 +165,7 @@ pub enum Answer {
         /// The time of this look and of earlier ones, and whether each was a breach.
         calls: Vec<(Timestamp, bool)>,
     },
-    /// Prometheus refused the query, in these words.
+    /// The provider refused the query, in these words.
     BadQuery(String),
     /// Any other error.
     Unreachable(String),
@@ -167,4 +173,14 @@ pub enum Answer {
     NotConfigured(String),
     /// Nobody asked, as with a URL offline.
     NotAsked,
+}
+
+impl Answer {
+    /// Those of a query; none for any other answer.
+    pub fn series(&self) -> &[Series] {
+        match self {
+            Self::Series { series, .. } => series,
+            _ => &[],
+        }
+    }
 }

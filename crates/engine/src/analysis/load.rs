@@ -25,7 +25,7 @@ impl Dependence {
     pub(super) fn of(check: &Check) -> Self {
         let Some(query) = check.query() else { return Self::Independent };
         let mentions = |words| promql::mentions(&query.query, words);
-        let is_rate = |text: &str| promql::mentions(text, &["rate", "irate", "increase"]);
+        let is_rate = |text: &str| query.is_rate(text);
         let divisor = query.divided_by.as_deref().or(query.query.rsplit('/').next());
         match query.follows_load {
             Some(true) => Self::Proportional,

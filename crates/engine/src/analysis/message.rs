@@ -5,7 +5,7 @@ use jiff::Timestamp;
 use super::doubt::Doubt;
 use super::samples::{Ambiguity, Breaches, Measured};
 use super::scope::{self, Skip};
-use super::{Check, Number, Reason, Rule, Spec, Step};
+use super::{Check, CheckSource, Hook, Language, Number, Reason, Rule, Spec, Step};
 
 /// Messages are stored in a status, so what others wrote is cut to this many characters.
 const LONGEST_QUOTE: usize = 300;
@@ -79,14 +79,23 @@ impl Remark<'_> {
                 return format!("was good in {of} of {of} calls");
             }
             let latest = if measured.updated > 0.0 { "a breach" } else { "good" };
+            let how = match &check.source {
+                CheckSource::Hook(Hook { expect: Some(expect), .. }) => {
+                    format!("a bad status, or a wrong {}", expect.field)
+                }
+                CheckSource::Hook(hook) if hook.has_effects() => "412 or 500".to_owned(),
+                _ => "412, 500 or 503".to_owned(),
+            };
             return format!(
-                "reported a breach (412, 500 or 503) in {count} of {of} calls; the latest was {latest}"
+                "reported a breach ({how}) in {count} of {of} calls; the latest was {latest}"
             );
         }
         let [updated, limit] = [measured.updated, measured.limit].map(number);
         let digits = updated.digits_apart(limit);
         let mut text = format!("is {updated:.digits$}");
-        if let Some(worst) = measured.worst {
+        if check.query().is_some_and(|it| it.version_tag().is_some()) {
+            text += &format!(" on {}", pods(measured.pods.0, "updated"));
+        } else if let Some(worst) = measured.worst {
             text += &format!(" on {} (worst: {worst})", pods(measured.pods.0, "updated"));
         }
         if let Some(stable) = measured.stable.and_then(Number::reported) {
@@ -138,26 +147,28 @@ impl Remark<'_> {
 }
 
 /// For a check that could not be asked or answered.
-pub(super) fn unanswered(check: &Check, reason: Reason, why: &str) -> String {
+pub(super) fn unanswered(name: &str, reason: Reason, why: &str) -> String {
     let what = match reason {
         Reason::BadQuery => "has a bad query",
         Reason::NotConfigured => "cannot run",
         _ => "got no usable answer",
     };
-    format!("{} {what}: {}.", check.name, quoted(why))
+    format!("{name} {what}: {}.", quoted(why))
 }
 
 pub(super) fn ambiguous(spec: &Spec, check: &Check, why: &Ambiguity<'_>) -> String {
     let label = check.query().map_or(spec.pod_label.as_str(), |query| spec.pod_label_of(query));
+    let (by_pod, one) = match check.query().map(|it| &it.language) {
+        Some(Language::Datadog(_)) => (format!("write `by {{{label}}}`"), "remove its `by`"),
+        _ => (format!("write `sum by ({label}) (…)`"), "write `sum(…)`"),
+    };
     match why {
-        Ambiguity::NoPodLabel => format!(
-            "a series lacks the label {label}; write `sum by ({label}) (…)`, or set podLabel"
-        ),
-        Ambiguity::TwoForPod(pod) => {
-            format!("Pod {pod} has more than one series; write `sum by ({label}) (…)`")
+        Ambiguity::NoPodLabel => {
+            format!("a series lacks the label {label}; {by_pod}, or set podLabel")
         }
+        Ambiguity::TwoForPod(pod) => format!("Pod {pod} has more than one series; {by_pod}"),
         Ambiguity::SeveralForService(count) => {
-            format!("it gives {count} series, but without $pods it must give one; write `sum(…)`")
+            format!("it gives {count} series, but without $pods it must give one; {one}")
         }
     }
 }
@@ -172,7 +183,12 @@ pub(super) fn skipped(check: &Check, step: &Step, why: Skip) -> String {
             "it depends on the load, and the updated Pods get only matched requests"
         }
         Skip::NoCanaryRoute => "this step has no canary route",
-        Skip::NotCalled => "its URL was not called",
+        Skip::NotCalled => match check.source {
+            CheckSource::Hook(_) => "its URL was not called",
+            CheckSource::Query(_) => "its query was not asked",
+            CheckSource::Job(_) => "only the operator runs its Job",
+            CheckSource::Approval => "only a release waits for an approval",
+        },
     };
     let lacks_history = why.reason() == Reason::NoStablePods && scope::uses_history(check, step);
     let more =

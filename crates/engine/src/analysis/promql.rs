@@ -1,58 +1,8 @@
-//! The little that Sluice reads and writes of PromQL.
+//! The little that Sluice reads of PromQL: how far back a query reaches, and how it depends on the load.
 
-use std::collections::BTreeSet;
 use std::ops::Range;
 
 use jiff::SignedDuration;
-
-/// Each label repeats the query, and so the names of the Pods.
-const MOST_LABELS: usize = 3;
-
-/// `numerator / denominator`, where a missing numerator counts as zero: a Pod that never had an error
-/// has no series for it.
-pub(super) fn ratio(numerator: &str, denominator: &str) -> String {
-    let [numerator, denominator] = [numerator, denominator].map(bracketed);
-    format!("({numerator} or 0 * {denominator}) / {denominator}")
-}
-
-fn bracketed(text: &str) -> String {
-    // A comment would swallow the bracket.
-    let end = if text.contains('#') { "\n" } else { "" };
-    format!("({}{end})", text.trim())
-}
-
-/// `numerator` over the series that lack one of the labels which only it matches; `None` without such a label.
-pub(super) fn unlabelled(numerator: &str, denominator: &str) -> Option<String> {
-    let (own, shared) = (matchers(numerator), matchers(denominator));
-    let is_own = |label: &&str| *label != "__name__" && shared.iter().all(|it| it.0 != *label);
-    let labels: BTreeSet<&str> = own.iter().map(|it| it.0).filter(is_own).collect();
-    let without = |label: &str| {
-        let mut text = numerator.to_owned();
-        for (_, place) in own.iter().rev().filter(|it| it.0 == label) {
-            text.replace_range(place.clone(), &format!("{label}=\"\""));
-        }
-        bracketed(&text)
-    };
-    labels.into_iter().take(MOST_LABELS).map(without).reduce(|all, one| format!("{all} or {one}"))
-}
-
-/// The label and the place of each matcher.
-fn matchers(query: &str) -> Vec<(&str, Range<usize>)> {
-    let matcher = |string: Range<usize>| {
-        let before = query[..string.start].trim_end();
-        let before =
-            ["=~", "!~", "!=", "="].iter().find_map(|it| before.strip_suffix(it))?.trim_end();
-        let start = before.trim_end_matches(is_in_name).len();
-        (start < before.len()).then(|| (&before[start..], start..string.end))
-    };
-    let strings =
-        strings_and_comments(query).into_iter().filter(|it| !query[it.start..].starts_with('#'));
-    strings.filter_map(matcher).collect()
-}
-
-fn is_in_name(c: char) -> bool {
-    c.is_ascii_alphanumeric() || c == '_'
-}
 
 /// Whether the query divides by something other than a number.
 pub(super) fn divides_series(query: &str) -> bool {
@@ -62,23 +12,6 @@ pub(super) fn divides_series(query: &str) -> bool {
 /// Whether a function or a metric has one of `words` in its name, between underscores or colons.
 pub(super) fn mentions(query: &str, words: &[&str]) -> bool {
     code(query).split(|c: char| !c.is_ascii_alphabetic()).any(|word| words.contains(&word))
-}
-
-/// `text` as it stands between double quotes.
-pub(super) fn escaped(text: &str) -> String {
-    text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n")
-}
-
-/// The regular expression that matches only `text`.
-pub(super) fn literal(text: &str) -> String {
-    let mut pattern = String::new();
-    for c in text.chars() {
-        if r"\.+*?()|[]{}^$".contains(c) {
-            pattern.push('\\');
-        }
-        pattern.push(c);
-    }
-    pattern
 }
 
 /// The longest `[range]` or `[range:step]` outside strings and comments. What is no duration counts as
@@ -98,7 +31,8 @@ fn code(query: &str) -> String {
     code
 }
 
-fn strings_and_comments(query: &str) -> Vec<Range<usize>> {
+/// The places of a query that are not code.
+pub fn strings_and_comments(query: &str) -> Vec<Range<usize>> {
     let (mut places, mut chars) = (Vec::new(), query.char_indices());
     while let Some((start, c)) = chars.next() {
         let (end, has_escapes) = match c {

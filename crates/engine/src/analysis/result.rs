@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 
 use super::scope::Skip;
-use super::{Check, Number, Rule, Step, message};
+use super::{Answer, Check, Number, Rule, Step, message};
 use crate::names::names;
 
 names! {
@@ -35,11 +35,11 @@ names! {
         StableAlsoBad,
         /// There are too few samples.
         NoData,
-        /// Prometheus or the URL gave no usable answer.
+        /// The metric provider, the URL or the API server gave no usable answer.
         Unreachable,
-        /// Prometheus refused the query, or its series cannot be told apart by Pod.
+        /// The metric provider refused the query, or its series cannot be told apart by Pod or version.
         BadQuery,
-        /// The RolloutCheck, an address or an allowed host is missing.
+        /// The RolloutCheck, a provider, an allowed host, a Secret, a CronJob or a permission is missing.
         NotConfigured,
         /// The window is not full yet.
         Collecting,
@@ -61,8 +61,26 @@ names! {
         UnequalLoad,
         /// The routing gives the check nothing to judge.
         NoTraffic,
-        /// The check names other steps.
+        /// The check belongs to other steps, or to another place in the release.
         OtherStep,
+        /// Its turn has not come yet.
+        Pending,
+        /// Its Job is running, or its hook is being called.
+        Running,
+        /// A person has yet to approve.
+        AwaitingApproval,
+        /// Its Job is complete, its hook or query gave a good answer, or a person has approved.
+        Succeeded,
+        /// It has succeeded earlier in the release, and says nothing of this step.
+        PassedEarlier,
+        /// Its hook or query gave three bad answers in a row.
+        Breached,
+        /// Its Job has failed, or run past its deadline.
+        JobFailed,
+        /// The Pod of its Job cannot start.
+        CannotStart,
+        /// Its Job may have run, but the result is lost. A person has to retry or skip it.
+        OutcomeUnknown,
     }
 }
 
@@ -89,15 +107,15 @@ pub struct Look {
 impl Look {
     /// The step's verdict. A look without checks shows nothing, and so lets nothing pass.
     pub fn verdict(&self) -> Verdict {
-        self.worst().map_or(Verdict::Inconclusive, |check| check.verdict)
+        self.worst().map_or(Verdict::Inconclusive, CheckResult::verdict_of_step)
     }
 
     /// The first check that has the step's verdict.
     pub fn worst(&self) -> Option<&CheckResult> {
-        let worst = self.checks.iter().min_by_key(|check| check.verdict)?;
+        let worst = self.checks.iter().min_by_key(|check| check.verdict_of_step())?;
         let is_skipped =
             |it: &&CheckResult| it.verdict == Verdict::Skipped && it.reason != Reason::OtherStep;
-        let is_no_pass = self.lacks_comparison && worst.verdict == Verdict::Passed;
+        let is_no_pass = self.lacks_comparison && worst.verdict_of_step() == Verdict::Passed;
         self.checks.iter().find(is_skipped).filter(|_| is_no_pass).or(Some(worst))
     }
 }
@@ -126,6 +144,38 @@ impl CheckResult {
     pub fn without_numbers(name: &str, verdict: Verdict, reason: Reason, message: String) -> Self {
         let name = name.to_owned();
         Self { name, verdict, reason, updated: None, stable: None, limit: None, message }
+    }
+
+    /// What it makes of the step.
+    pub fn verdict_of_step(&self) -> Verdict {
+        if self.reason == Reason::PassedEarlier { Verdict::Skipped } else { self.verdict }
+    }
+
+    /// For a check that got no samples or no result; `None` if the `answer` has some.
+    pub fn unanswered(check: &Check, answer: &Answer) -> Option<Self> {
+        let (reason, why) = match answer {
+            Answer::Series { .. } | Answer::Url { .. } => return None,
+            Answer::BadQuery(why) => (Reason::BadQuery, why.as_str()),
+            Answer::Unreachable(why) => (Reason::Unreachable, why.as_str()),
+            Answer::NotConfigured(why) => (Reason::NotConfigured, why.as_str()),
+            Answer::NotAsked => (Reason::Unreachable, "there is no answer"),
+        };
+        Some(Self::of(
+            check,
+            Verdict::Inconclusive,
+            reason,
+            message::unanswered(&check.name, reason, why),
+        ))
+    }
+
+    /// For a check that cannot be judged, and `why`.
+    pub fn held(name: &str, reason: Reason, why: &str) -> Self {
+        Self::without_numbers(
+            name,
+            Verdict::Inconclusive,
+            reason,
+            message::unanswered(name, reason, why),
+        )
     }
 
     /// The same with a query's `max` or `min`, which is known without any sample.

@@ -1,7 +1,7 @@
 //! What a check can say of a step, before anybody is asked.
 
 use super::load::Dependence;
-use super::{Check, CheckSource, Reason, Routing, Rule, Step, Tolerance};
+use super::{Check, CheckSource, Reason, Routing, Rule, Step, Tolerance, timing};
 
 /// Why a check is not judged.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -17,7 +17,7 @@ pub(super) enum Skip {
 
 /// Whether the check's verdict depends on its answer.
 pub fn needs_answer(check: &Check, step: &Step) -> bool {
-    Skip::of(check, step).is_none()
+    timing::result(check, step).is_none() && Skip::of(check, step).is_none()
 }
 
 impl Skip {
@@ -57,8 +57,9 @@ impl Skip {
         let is_about_route = match &check.source {
             CheckSource::Query(_) if step.is_preview() => return Some(Self::IdleUpdatedPods),
             CheckSource::Query(query) => !query.is_per_pod() && query.query.contains("canary"),
-            CheckSource::Url(url) => {
-                let host = url.split('/').nth(2).and_then(|it| it.split(['.', ':']).next());
+            CheckSource::Job(_) | CheckSource::Approval => false,
+            CheckSource::Hook(hook) => {
+                let host = hook.url.split('/').nth(2).and_then(|it| it.split(['.', ':']).next());
                 host.is_some_and(|service| service.ends_with("-canary"))
             }
         };

@@ -3,8 +3,7 @@
 use jiff::{SignedDuration, Timestamp};
 
 use super::grid::{self, Grid, Tick, WINDOW};
-use super::variables::{PODS, variables_in};
-use super::{Number, promql};
+use super::{CheckSource, Number, Query};
 use crate::names::names;
 
 /// The checks of a step, and their timing.
@@ -33,32 +32,32 @@ pub struct Check {
     pub on_no_data: OnNoData,
     /// The steps that it applies to, by index or percent; empty for all.
     pub steps: Vec<u32>,
+    /// Its place in a release.
+    pub when: When,
+    /// What breaches mean, if it [runs once](Self::runs_once).
+    pub on_breach: OnBreach,
 }
 
-/// Where a check's samples come from.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum CheckSource {
-    /// Prometheus.
-    Query(Query),
-    /// One GET for each look.
-    Url(String),
+names! {
+    /// The places in a release at which checks run, in their order.
+    #[derive(Default)]
+    When {
+        /// Before the first Pod.
+        BeforeRelease,
+        /// When a step's Pods are ready, before it gives them its share of the traffic.
+        BeforeTraffic,
+        /// Throughout a step.
+        #[default]
+        DuringStep,
+        /// After the last step, while the way back is open.
+        AfterRelease,
+    }
 }
 
-/// A metric, and what it is held against.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Query {
-    /// PromQL with variables.
-    pub query: String,
-    /// A denominator.
-    pub divided_by: Option<String>,
-    /// What the updated Pods are held against.
-    pub rule: Rule,
-    /// Instead of the spec's label for a Pod's name.
-    pub pod_label: Option<String>,
-    /// Instead of the spec's label for the namespace.
-    pub namespace_label: Option<String>,
-    /// Whether the value grows with a Pod's requests; `None` to read that from the query.
-    pub follows_load: Option<bool>,
+names! {
+    /// What three breaches in a row do to a check that runs once.
+    #[derive(Default)]
+    OnBreach { #[default] Fail, Hold, }
 }
 
 /// What the updated Pods are held against.
@@ -133,10 +132,8 @@ impl Spec {
 
     /// How long a Pod must be ready before a sample shows nothing of its start, or of the Pod before it.
     pub fn settling(&self, check: &Check) -> SignedDuration {
-        let texts =
-            check.query().into_iter().flat_map(|it| it.divided_by.iter().chain([&it.query]));
-        let range = texts.map(|text| promql::longest_range(text)).max().unwrap_or_default();
-        range.saturating_add(SignedDuration::from_secs(self.warm_up_seconds.into()))
+        let reach = check.query().map(|it| it.reach(self.interval())).unwrap_or_default();
+        reach.saturating_add(SignedDuration::from_secs(self.warm_up_seconds.into()))
     }
 
     /// The label that has a Pod's name in the series of `query`.
@@ -146,8 +143,18 @@ impl Spec {
 
     /// About how long a step is watched after its Pods are ready.
     pub fn time_per_step(&self) -> SignedDuration {
-        let settling = self.checks.iter().map(|check| self.settling(check)).max();
-        settling.unwrap_or_default().saturating_add(self.duration())
+        let watching = self.checks.iter().filter(|it| it.watches(When::DuringStep));
+        watching.map(|check| self.watch_time(check)).max().unwrap_or_default()
+    }
+
+    /// About how long a check needs that does not [run once](Check::runs_once).
+    pub fn watch_time(&self, check: &Check) -> SignedDuration {
+        self.settling(check).saturating_add(self.duration())
+    }
+
+    /// Whether any check runs at this place.
+    pub fn has(&self, when: When) -> bool {
+        self.checks.iter().any(|it| it.when == when)
     }
 
     /// The latest time of a look that is not after `time`.
@@ -191,12 +198,38 @@ impl Spec {
 }
 
 impl Check {
-    /// `None` for a URL.
+    /// One that runs throughout every step.
+    pub fn new(name: &str, source: CheckSource) -> Self {
+        Self {
+            name: name.to_owned(),
+            source,
+            on_no_data: OnNoData::Hold,
+            steps: Vec::new(),
+            when: When::DuringStep,
+            on_breach: OnBreach::Fail,
+        }
+    }
+
+    /// Its query, if it is about a metric.
     pub fn query(&self) -> Option<&Query> {
         match &self.source {
             CheckSource::Query(query) => Some(query),
-            CheckSource::Url(_) => None,
+            _ => None,
         }
+    }
+
+    /// Whether it runs until it has one result, rather than giving a sample for each look.
+    pub fn runs_once(&self) -> bool {
+        match self.source {
+            CheckSource::Query(_) => self.when < When::DuringStep,
+            CheckSource::Hook(_) => self.when != When::DuringStep,
+            CheckSource::Job(_) | CheckSource::Approval => true,
+        }
+    }
+
+    /// Whether it collects samples while a release is at `when`. A step's checks can fail it before it has traffic.
+    pub fn watches(&self, when: When) -> bool {
+        !self.runs_once() && self.when == when.own_step()
     }
 
     /// Whether it is one of that step's checks.
@@ -215,27 +248,20 @@ impl Check {
     }
 }
 
-impl Query {
-    /// Whether it gives one series for each Pod, rather than one altogether.
-    pub fn is_per_pod(&self) -> bool {
-        variables_in(&self.query).any(|name| name == PODS)
-    }
-
-    /// For a ratio: the numerator over the series that lack a label by which it selects. They would read as zero.
-    pub fn unlabelled(&self) -> Option<String> {
-        promql::unlabelled(&self.query, self.divided_by.as_ref()?)
-    }
-
-    pub(super) fn is_ratio(&self) -> bool {
-        self.divided_by.is_some() || promql::divides_series(&self.query)
-    }
-
-    /// What is sent, once its variables are replaced.
-    pub fn text(&self) -> String {
-        match &self.divided_by {
-            Some(denominator) => promql::ratio(&self.query, denominator),
-            None => self.query.clone(),
+impl When {
+    /// As an adverbial.
+    pub fn words(self) -> &'static str {
+        match self {
+            Self::BeforeRelease => "before the first Pod",
+            Self::BeforeTraffic => "before a step's traffic",
+            Self::DuringStep => "during a step",
+            Self::AfterRelease => "after the last step",
         }
+    }
+
+    /// The same, but with both places within a step as one.
+    pub fn own_step(self) -> Self {
+        if self == Self::BeforeTraffic { Self::DuringStep } else { self }
     }
 }
 

@@ -6,7 +6,7 @@ use super::evidence::Evidence;
 use super::grid::Tick;
 use super::samples::Samples;
 use super::scope::{self, Skip};
-use super::{Answer, Check, CheckResult, Look, Reason, Spec, Step, Verdict, message};
+use super::{Answer, Check, CheckResult, Look, Reason, Spec, Step, Verdict, message, timing};
 
 /// Takes the look `at`. `answers` has one for each check, in the spec's order.
 pub fn judge(spec: &Spec, step: &Step, answers: &[Answer], at: Timestamp) -> Look {
@@ -48,7 +48,7 @@ impl<'a> Judge<'a> {
 
     /// The result of a URL that cannot answer yet, or no longer.
     fn silent_url(&self, check: &Check, result: &CheckResult, tick: Tick) -> Option<CheckResult> {
-        if check.query().is_some() || result.reason != Reason::Unreachable {
+        if check.query().is_some() || check.runs_once() || result.reason != Reason::Unreachable {
             return None;
         }
         let service = Samples::of_service(self.spec, check, self.step, &[]);
@@ -84,33 +84,30 @@ fn read<'a>(
     step: &'a Step,
     answer: Option<&'a Answer>,
 ) -> Result<Evidence<'a>, CheckResult> {
-    let held = |reason, why: &str| {
-        CheckResult::of(
-            check,
-            Verdict::Inconclusive,
-            reason,
-            message::unanswered(check, reason, why),
-        )
-    };
+    if let Some(result) = timing::result(check, step) {
+        return Err(result);
+    }
     if let Some(why) = Skip::of(check, step) {
         return Err(CheckResult::skipped(check, step, why));
     }
-    let answer = answer.ok_or_else(|| held(Reason::Unreachable, "there is no answer"))?;
+    if answer == Some(&Answer::NotAsked) && check.query().is_none() {
+        return Err(CheckResult::skipped(check, step, Skip::NotCalled));
+    }
+    let answer = answer.unwrap_or(&Answer::NotAsked);
+    if let Some(held) = CheckResult::unanswered(check, answer) {
+        return Err(held);
+    }
     let samples = match answer {
-        Answer::Series { series, .. } => Samples::of_series(spec, check, step, series)
-            .map_err(|why| held(Reason::BadQuery, &message::ambiguous(spec, check, &why))),
         Answer::Url { calls } => {
             let points: Vec<_> = calls.iter().map(|(at, bad)| (*at, f64::from(*bad))).collect();
-            Ok(Samples::of_service(spec, check, step, &points))
+            Samples::of_service(spec, check, step, &points)
         }
-        Answer::BadQuery(why) => Err(held(Reason::BadQuery, why)),
-        Answer::Unreachable(why) => Err(held(Reason::Unreachable, why)),
-        Answer::NotConfigured(why) => Err(held(Reason::NotConfigured, why)),
-        Answer::NotAsked if check.query().is_none() => {
-            Err(CheckResult::skipped(check, step, Skip::NotCalled))
-        }
-        Answer::NotAsked => Err(held(Reason::Unreachable, "there is no answer")),
-    }?;
+        _ => Samples::of_series(spec, check, step, answer.series()).map_err(|why| {
+            let why = message::ambiguous(spec, check, &why);
+            let message = message::unanswered(&check.name, Reason::BadQuery, &why);
+            CheckResult::of(check, Verdict::Inconclusive, Reason::BadQuery, message)
+        })?,
+    };
     Evidence::new(spec, check, step, answer, samples)
         .ok_or_else(|| without_baseline(spec, check, step))
 }

@@ -16,8 +16,12 @@ causes! {
         "RolloutCheck {name} is watching the updated Pods{}{}",
         until.map(|at| format!(" until {at:.0} at least")).unwrap_or_default(),
         replaced(*replacements);
+    Running { name: String, detail: String } => Reason::WaitingForChecks,
+        "RolloutCheck {name}: {detail}";
     Passed { name: String, detail: String } => Reason::WaitingForChecks,
         "RolloutCheck {name} passed: {detail}";
+    PassedEarlier { name: String, detail: String } => Reason::WaitingForChecks,
+        "RolloutCheck {name} has nothing left to check in this step: {detail}";
     Skipped { name: String, detail: String } => Reason::WaitingForChecks,
         "RolloutCheck {name} is skipped: {detail}";
     Inconclusive { name: String, detail: String, replacements: u32 } => Reason::CheckInconclusive,

@@ -2,8 +2,8 @@
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::{CheckRecord, CheckStatus, Checks, PastLook, Reading, Request, State, Waiver};
-use crate::analysis::{CheckResult, Reason, Verdict};
+use super::{CheckRecord, CheckStatus, Checks, PastLook, Reading, State, Waiver};
+use crate::analysis::{CheckResult, Reason, Verdict, When};
 
 /// How many looks of each check the status keeps.
 const KEPT_LOOKS: usize = 10;
@@ -15,6 +15,7 @@ const NOTE_LIMIT: usize = 500;
 impl CheckStatus {
     /// Takes in the annotations and the latest look. A second call changes nothing.
     pub(crate) fn follow(&mut self, checks: &Checks, now: Timestamp) {
+        self.follow_runs(&checks.runs);
         if !self.is_open() {
             return;
         }
@@ -42,13 +43,17 @@ impl CheckStatus {
             self.declare(Verdict::Inconclusive, Reason::Unreachable, &message);
             self.inconclusive_looks = self.inconclusive_looks.max(STALE_LOOKS);
         }
-        self.waive(request);
+        self.waive(checks, now);
     }
 
-    /// Clears a failure, and watches a fresh duration.
+    /// Clears a failure, and watches a fresh duration. Without one, it only runs a Job again.
     pub(crate) fn retry(&mut self, now: Timestamp) {
-        if !self.has_failed() {
+        if !self.can_be_retried() {
             return;
+        }
+        self.retry_runs();
+        if !self.has_failed() {
+            return self.renew(now);
         }
         self.state = State::Looking;
         self.renew(now);
@@ -121,16 +126,24 @@ impl CheckStatus {
         }
     }
 
-    fn waive(&mut self, request: &Request) {
+    fn waive(&mut self, checks: &Checks, now: Timestamp) {
+        let request = &checks.request;
         self.inherited_skip.take_if(|inherited| request.skip.as_ref() != Some(inherited));
-        let asked = request.skip == Some(self.watch.id()) && self.inherited_skip.is_none();
-        if !asked || (self.state == State::Decided && !self.has_failed()) {
+        let Some(asked) = request.skip.as_ref().filter(|_| self.inherited_skip.is_none()) else {
+            return;
+        };
+        if self.state == State::Decided && !self.has_failed() {
             return;
         }
         let note = request.note.as_ref().map(|it| it.chars().take(NOTE_LIMIT).collect::<String>());
-        let why = note.as_ref().map(|note| format!(", with the note: {note}")).unwrap_or_default();
-        let message = format!("overridden while it was {}{why}", self.verdict.name());
-        self.overrule(&message, note);
+        if *asked == self.watch.id() {
+            let why = note.as_ref().map(|it| format!(", with the note: {it}")).unwrap_or_default();
+            let message = format!("overridden while it was {}{why}", self.verdict.name());
+            self.waive_runs(checks.spec.as_deref(), &Waiver { note: note.clone() }, now);
+            self.overrule(&message, note);
+        } else if *asked == self.waiver_id() {
+            self.waive_run(Waiver { note }, now);
+        }
     }
 
     /// Ends the checks of a rollout that names none any more, unless they are binding. What frees a binding step
@@ -154,5 +167,6 @@ impl CheckStatus {
         self.declare(Verdict::Skipped, Reason::Overridden, message);
         (self.state, self.waiver) = (State::Decided, Some(Waiver { note }));
         self.inconclusive_looks = 0;
+        self.watch.when = self.watch.when.max(When::DuringStep);
     }
 }

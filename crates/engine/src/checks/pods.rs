@@ -49,6 +49,8 @@ impl CheckStatus {
             rejected: earlier.map(period).collect(),
             baseline: self.baseline.clone(),
             awaits_approval: watch.awaits_approval,
+            when: Some(watch.when),
+            runs: self.run_results(),
         }
     }
 

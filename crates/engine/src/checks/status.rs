@@ -2,8 +2,8 @@
 
 use jiff::Timestamp;
 
-use super::{CheckCause, ReadyPod, RejectedTime, Watch};
-use crate::analysis::{Baseline, CheckResult, Number, Reason, Verdict};
+use super::{CheckCause, ReadyPod, RejectedTime, Run, Watch};
+use crate::analysis::{Baseline, CheckResult, Number, Reason, Verdict, When};
 use crate::names::names;
 
 names!(
@@ -62,6 +62,10 @@ pub struct CheckStatus {
     pub replacements: u32,
     /// Identifies the RolloutCheck's spec, as of the latest look.
     pub spec_hash: Option<String>,
+    /// The runs that count, and the Jobs of the release's other steps, oldest first.
+    pub runs: Vec<Run>,
+    /// Whether Jobs of this release may have run without a record, so that a person has to allow the next.
+    pub in_doubt: bool,
 }
 
 /// What the progress deadline had counted when the checks stopped the Pods.
@@ -119,16 +123,17 @@ impl CheckStatus {
     pub fn holds_step(&self) -> bool {
         let judged = self.watch.reached_at.is_some() && self.taken_at.is_some();
         match self.state {
-            State::Looking => !(judged && self.verdict.lets_step_end()),
+            State::Looking => !(judged && self.verdict.lets_step_end()) || self.holds_traffic(),
             State::Paused => true,
             State::Decided => !self.verdict.lets_step_end(),
             State::Closed => false,
         }
     }
 
-    /// Whether no more Pods may move: before an attempt's first look, and after a bad one.
+    /// Whether no more Pods may move: before their checks or an attempt's first look, and after a bad one.
     pub(crate) fn holds_pods(&self) -> bool {
         match self.state {
+            State::Looking if self.watch.when == When::BeforeRelease => true,
             State::Looking => self.taken_at.is_none() || self.verdict == Verdict::Inconclusive,
             State::Paused | State::Decided | State::Closed => self.holds_step(),
         }
@@ -139,6 +144,11 @@ impl CheckStatus {
         self.is_open() && self.verdict == Verdict::Failed
     }
 
+    /// Whether a retry would change anything.
+    pub fn can_be_retried(&self) -> bool {
+        self.has_failed() || self.awaited_run().is_some_and(Run::can_be_retried)
+    }
+
     /// Whether it holds the step even if the rollout names no RolloutCheck any more: a failure does, and so does
     /// its retry.
     pub fn is_binding(&self) -> bool {
@@ -147,7 +157,8 @@ impl CheckStatus {
 
     /// Whether it would mislead during a release without checks, which may repeat the `same_revision`.
     pub(crate) fn is_left_over(&self, same_revision: bool) -> bool {
-        !(self.is_open() || (same_revision && self.verdict.lets_step_end()))
+        let is_of_use = self.is_open() || (same_revision && self.verdict.lets_step_end());
+        !is_of_use && self.runs.is_empty()
     }
 
     /// Whether the step may end, and the `stored` status says so too. Otherwise the next step would replace a
@@ -160,7 +171,9 @@ impl CheckStatus {
     /// The first check that has the step's verdict. A skipped comparison can outweigh a pass.
     pub fn worst(&self) -> Option<&CheckResult> {
         self.checks.iter().map(|it| &it.result).min_by_key(|it| {
-            (it.verdict != self.verdict, it.verdict, it.reason == Reason::OtherStep)
+            let verdict = it.verdict_of_step();
+            let is_idle = matches!(it.reason, Reason::OtherStep | Reason::Pending);
+            (verdict != self.verdict, verdict, is_idle, it.reason == Reason::Collecting)
         })
     }
 
@@ -182,10 +195,18 @@ impl CheckStatus {
                 CheckCause::Inconclusive { name, detail, replacements }
             }
             Verdict::Watching if self.taken_at.is_none() => CheckCause::FirstLook { name },
+            Verdict::Watching if self.worst().is_some_and(is_of_run) => {
+                CheckCause::Running { name, detail }
+            }
             Verdict::Watching => {
                 CheckCause::Watching { name, until: self.earliest_pass, replacements }
             }
             Verdict::Passed => CheckCause::Passed { name, detail },
+            Verdict::Skipped
+                if self.worst().is_some_and(|it| it.reason == Reason::PassedEarlier) =>
+            {
+                CheckCause::PassedEarlier { name, detail }
+            }
             Verdict::Skipped => CheckCause::Skipped { name, detail },
         }
     }
@@ -204,6 +225,10 @@ impl CheckStatus {
     }
 }
 
+fn is_of_run(result: &CheckResult) -> bool {
+    matches!(result.reason, Reason::Pending | Reason::Running | Reason::AwaitingApproval)
+}
+
 /// Where the checks of a release stand.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CheckedStep {
@@ -219,4 +244,6 @@ pub struct CheckedStep {
     pub retried_at: Option<Timestamp>,
     /// Why the step has failed, if it has.
     pub failure: Option<Reason>,
+    /// Its runs, so that no Job runs twice and no approval is asked for twice.
+    pub runs: Vec<Run>,
 }

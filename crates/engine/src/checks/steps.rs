@@ -3,8 +3,8 @@
 use jiff::{SignedDuration, Timestamp};
 
 use super::past::Start;
-use super::{CheckStatus, CheckedStep, Release, Request, State, Watch};
-use crate::analysis::{CheckResult, Reason, Routing, Spec, Verdict};
+use super::{CheckStatus, CheckedStep, Release, Request, Run, State, Watch};
+use crate::analysis::{CheckResult, Reason, Routing, Spec, Verdict, When};
 
 impl CheckStatus {
     /// The checks of a release's first step. `previous` are those of the release before.
@@ -18,8 +18,9 @@ impl CheckStatus {
         let since = after(previous.map(|it| it.watch.since), now);
         let start = Start::of(previous, release, now);
         let of_revision = |skip: &String| {
-            skip.rsplit_once('/').is_some_and(|(revision, _)| revision == release.revision)
+            skip.strip_prefix(release.revision).is_some_and(|rest| rest.starts_with('/'))
         };
+        let earlier = previous.into_iter().flat_map(|it| &it.runs);
         Self {
             watch: Watch {
                 name: request.name.clone().unwrap_or_default(),
@@ -50,6 +51,12 @@ impl CheckStatus {
             ready_pods: Vec::new(),
             replacements: 0,
             spec_hash: None,
+            runs: earlier.map(|run| Run { obsolete: true, ..run.clone() }).collect(),
+            // Pods that a rollback has yet to remove belong to a release whose runs are known.
+            in_doubt: release.updated().next().is_some()
+                && previous.is_none_or(|it| {
+                    it.watch.revision != release.revision || it.verdict != Verdict::Failed
+                }),
         }
     }
 
@@ -67,6 +74,8 @@ impl CheckStatus {
         status.watch.retried_at = stored.retried_at;
         status.baseline = release.stored.and_then(|it| it.baseline.clone());
         status.rejected = release.stored.map(|it| it.rejected.clone()).unwrap_or_default();
+        (status.runs, status.in_doubt) = (stored.runs.clone(), true);
+        status.runs.iter_mut().for_each(Run::doubt);
         if let Some(reason) = stored.failure {
             let message = "its numbers were lost with the rollout's status.";
             status.declare(Verdict::Failed, reason, message);
@@ -84,6 +93,7 @@ impl CheckStatus {
             started_at: self.watch.started_at,
             retried_at: self.watch.retried_at,
             failure: self.worst().filter(|_| self.has_failed()).map(|it| it.reason),
+            runs: self.runs.clone(),
         })
     }
 
@@ -94,6 +104,7 @@ impl CheckStatus {
         }
         self.renumber(step, request);
         self.replacements = 0;
+        self.watch.when = self.watch.when.min(When::DuringStep);
         if let Some(traffic) = &mut self.watch.traffic {
             (traffic.since, traffic.diverged_at) = (None, None);
         }
@@ -106,7 +117,7 @@ impl CheckStatus {
 
     /// The checks that this step has passed, or that a person has gone on without. Under weights a regression can
     /// hide in the unequal load, so only the looks can tell.
-    fn answered(&self) -> Vec<String> {
+    pub(super) fn answered(&self) -> Vec<String> {
         let routing = self.watch.traffic.map(|it| it.routing);
         let is_answered = |it: &&CheckResult| match it.verdict {
             Verdict::Passed => !matches!(routing, Some(Routing::Weighted(1..=99))),
@@ -168,6 +179,7 @@ impl CheckStatus {
         if self.state != State::Decided {
             self.declare(Verdict::Skipped, Reason::NoData, why);
             (self.state, self.at, self.taken_at) = (State::Decided, None, None);
+            self.watch.when = self.watch.when.max(When::DuringStep);
         }
     }
 
@@ -194,6 +206,9 @@ impl CheckStatus {
         self.state = State::Closed;
         self.inherited_skip = None;
         self.ready_pods.clear();
+        self.runs.iter_mut().for_each(|run| run.obsolete = true);
+        self.follow_runs(&[]);
+        self.in_doubt = false;
         self.ended_at = (!returning).then(|| self.ended_at.unwrap_or(whole(now)));
     }
 }
@@ -203,7 +218,7 @@ pub(super) fn whole(time: Timestamp) -> Timestamp {
 }
 
 /// The current second, or the one after `previous`.
-fn after(previous: Option<Timestamp>, now: Timestamp) -> Timestamp {
+pub(super) fn after(previous: Option<Timestamp>, now: Timestamp) -> Timestamp {
     let next = previous.and_then(|at| at.checked_add(SignedDuration::from_secs(1)).ok());
     next.map_or(whole(now), |next| next.max(whole(now)))
 }

@@ -35,6 +35,7 @@ impl Watch {
     /// Whether a look that was taken for `other` can end this step.
     pub(super) fn has_terms_of(&self, other: &Self) -> bool {
         (self.traffic, self.awaits_approval) == (other.traffic, other.awaits_approval)
+            && self.when == other.when
             && (self.traffic.is_none() || self.steady_since().is_some())
     }
 }

@@ -1,9 +1,11 @@
 //! The input of the checks: the rollout's annotations, and the looks that were taken for it.
 
+use std::sync::Arc;
+
 use jiff::Timestamp;
 
-use super::Routed;
-use crate::analysis::{CheckResult, Look, Pod, Reason, Spec, Verdict};
+use super::{Routed, Run};
+use crate::analysis::{CheckResult, Look, Pod, Reason, Spec, Verdict, When};
 use crate::label;
 
 /// The part of a front's world that concerns checks.
@@ -13,6 +15,12 @@ pub struct Checks {
     pub request: Request,
     /// Identifies the spec of the RolloutCheck that they name, if it exists.
     pub spec_hash: Option<String>,
+    /// That spec, if it is valid.
+    pub spec: Option<Arc<Spec>>,
+    /// Whether the RolloutChecks have yet to be listed.
+    pub is_loading: bool,
+    /// What the task has last found of each run.
+    pub runs: Vec<Run>,
     /// The latest look, which may be that of an earlier step.
     pub reading: Option<Reading>,
 }
@@ -22,7 +30,7 @@ pub struct Checks {
 pub struct Request {
     /// The RolloutCheck, if they name one.
     pub name: Option<String>,
-    /// The [`Watch::id`] of the step to waive.
+    /// The [`waiver_id`](super::CheckStatus::waiver_id) of what to waive or approve.
     pub skip: Option<String>,
     /// Why it is waived.
     pub note: Option<String>,
@@ -43,6 +51,8 @@ pub struct Watch {
     pub stable_revision: String,
     /// The step's index from 1, or its percent.
     pub step: u32,
+    /// How far the step has come.
+    pub when: When,
     /// When the attempt began: with the step, a retry, or the end of a pause. No two have the same.
     pub since: Timestamp,
     /// Until when only the stable version ran.
@@ -74,7 +84,8 @@ impl Watch {
 
     /// How the annotation that waives this step names it.
     pub fn id(&self) -> String {
-        format!("{}/{}", self.revision, self.step)
+        let after = if self.when == When::AfterRelease { "/after" } else { "" };
+        format!("{}/{}{after}", self.revision, self.step)
     }
 
     /// Whether a look for `other` counts for this one.
@@ -104,8 +115,9 @@ impl Reading {
     /// A look that followed `spec`.
     pub fn new(watch: Watch, spec: &Spec, look: Look, now: Timestamp) -> Self {
         let mut spec = spec.clone();
-        spec.checks.retain(|check| check.applies_to(watch.step));
-        let earliest_pass = watch.steady_since().map(|at| spec.earliest_pass(at));
+        spec.checks.retain(|check| check.applies_to(watch.step) && check.watches(watch.when));
+        let since = watch.steady_since().filter(|_| !spec.checks.is_empty());
+        let earliest_pass = since.map(|at| spec.earliest_pass(at));
         Self {
             watch,
             taken_at: now,

@@ -52,6 +52,19 @@ impl Routes<'_> {
         }
     }
 
+    /// What the canary Service lacks to lead to the Pods with this label, the last of which was ready `since`.
+    pub(crate) fn canary_wait(&self, label: &str, since: Option<Timestamp>) -> Option<RoutingWait> {
+        let pods = CanaryPods::Revision(label.to_owned());
+        if self.canary_pods(&pods) == 0 {
+            return Some(RoutingWait::CanaryPod);
+        }
+        if self.routing().canary != Some(pods) {
+            return Some(RoutingWait::Objects);
+        }
+        let known_at = since.and_then(|since| since.checked_add(self.grace()).ok());
+        self.pending().or(known_at.filter(|at| *at > self.now).map(RoutingWait::Endpoint))
+    }
+
     /// Sends `split` to the Pods with this label; `None` once the proxies follow.
     pub(crate) fn open(
         &mut self,

@@ -4,14 +4,15 @@
 
 use std::collections::BTreeSet;
 
+use engine::analysis::When;
 use objects::Front;
 use resources::Finding;
-use resources::checks::{CHECK_ANNOTATION, KIND, RolloutCheckSpec};
+use resources::checks::{CHECK_ANNOTATION, KIND, RolloutCheckSpec, SECRET_LABEL};
 use resources::rollout::settings_of;
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::object::{front, namespace, title};
+use crate::object::{front, namespace, shared_name, title};
 use crate::set::ManifestSet;
 
 /// Warns if a rollout's RolloutCheck is missing while another has no rollout: probably a wrong name.
@@ -64,6 +65,72 @@ pub(super) fn steps(check: &Value, set: &ManifestSet) -> Vec<Finding> {
         spec.step_findings(&owner, "percent", &Vec::from_iter(percents))
     };
     set.objects().filter(|it| is_rollout(it) && names(it, check)).flat_map(of_rollout).collect()
+}
+
+/// Warns of a CronJob, Secret or rollout in the files with which a check cannot do what it says.
+pub(super) fn neighbours(check: &Value, set: &ManifestSet) -> Vec<Finding> {
+    let Ok(spec) = RolloutCheckSpec::deserialize(&check["spec"]) else { return Vec::new() };
+    let beside = |kind: &str, name: &str| {
+        let is_it = |it: &&Value| it["kind"] == kind && it["metadata"]["name"] == name;
+        set.objects().filter(is_it).filter(|it| namespace(it) == namespace(check)).last()
+    };
+    let unrouted = set.objects().find(|it| is_rollout(it) && names(it, check) && !is_routed(it));
+    let mut findings = Vec::new();
+    for (index, one) in spec.checks.iter().enumerate() {
+        let mut warn = |field: &str, problem: String, action: &str| {
+            findings.push(
+                Finding::warning(format!("spec.checks[{index}].{field}"), problem)
+                    .with_action(action),
+            );
+        };
+        let cron_job = one.job.as_ref().and_then(|job| beside("CronJob", &job.cron_job));
+        if let Some(it) = cron_job.filter(|it| it["spec"]["suspend"] != true) {
+            let problem = format!(
+                "names {:?}, which is not suspended, so the release will be held",
+                title(it)
+            );
+            warn("job.cronJob", problem, "set its spec.suspend to true");
+        }
+        let other =
+            set.objects().find(|it| it["kind"] == "CronJob" && namespace(it) == namespace(check));
+        if let Some((job, it)) = one.job.as_ref().zip(other).filter(|_| cron_job.is_none()) {
+            let problem = format!(
+                "names {:?}, which is not in the files, but {:?} is",
+                job.cron_job,
+                title(it)
+            );
+            warn("job.cronJob", problem, "make sure that it exists, or the release will be held");
+        }
+        for (index, header) in one.headers.iter().flatten().enumerate() {
+            let secret =
+                header.value_from.as_ref().and_then(|it| beside("Secret", &it.secret_key_ref.name));
+            if let Some(it) = secret.filter(|it| it["metadata"]["labels"][SECRET_LABEL] != "true") {
+                let problem = format!("names {:?}, which hooks may not send", title(it));
+                let action = format!("give it the label {SECRET_LABEL}: \"true\"");
+                warn(&format!("headers[{index}].valueFrom"), problem, &action);
+            }
+        }
+        if let Some(it) = unrouted.filter(|_| one.place() == When::BeforeTraffic) {
+            let problem = format!(
+                "is BeforeTraffic, but {:?} routes no traffic, so its Pods get requests as soon as they are ready",
+                title(it)
+            );
+            warn(
+                "when",
+                problem,
+                "use a Rollout with `trafficRoutings`, if no request may come first",
+            );
+        }
+    }
+    findings
+}
+
+/// Whether any step keeps requests from its Pods until it gives them a share.
+fn is_routed(rollout: &Value) -> bool {
+    let settings = settings_of(rollout);
+    let mut steps = settings["steps"].as_array().into_iter().flatten();
+    shared_name(rollout).is_some()
+        || steps.any(|step| ["traffic", "weight", "matches"].iter().any(|it| !step[it].is_null()))
 }
 
 fn is_rollout(object: &Value) -> bool {

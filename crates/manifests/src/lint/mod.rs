@@ -121,6 +121,7 @@ impl Linter<'_> {
         let mut findings = resources::checks::validate(object);
         findings.extend(checks::unused(object, self.set));
         findings.extend(checks::steps(object, self.set));
+        findings.extend(checks::neighbours(object, self.set));
         findings
     }
 

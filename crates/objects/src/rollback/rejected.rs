@@ -2,7 +2,7 @@
 
 use engine::rejection::Rejection;
 use resources::rejection::{ANNOTATION, Record, RejectedStatus};
-use resources::statefulset_rollout::pod_version;
+use resources::version::pod_version;
 use serde_json::Value;
 
 use super::last_applied;

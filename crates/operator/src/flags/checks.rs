@@ -1,23 +1,17 @@
 //! The flags that say where checks get their data. `sluice check` has them too.
 
-use std::sync::Arc;
+use std::collections::BTreeMap;
 
 use clap::Args;
-use outbound::{Client, Connection, ExtraRoots, Secret};
-use sources::{Cluster, Credentials, MetricProvider, Prometheus, Sources, Urls};
-use url::Url;
+use outbound::{Client, ExtraRoots};
+use sources::{Hooks, Provider, Sources};
 
+use super::providers::{self, PrometheusSettings};
 use crate::Error;
 
-const URL: &str = "--prometheus-url";
-const TOKEN: &str = "--prometheus-token-file";
-const BASIC: &str = "--prometheus-basic-auth-file";
-const CA: &str = "--prometheus-ca-file";
-const CERT: &str = "--prometheus-client-cert";
-const KEY: &str = "--prometheus-client-key";
-const CLUSTER_LABEL: &str = "--prometheus-cluster-label";
+const PROVIDERS: &str = "--metric-providers";
 
-/// How to reach Prometheus, and which hosts checks may call.
+/// How to reach the metric providers, and which hosts checks may call.
 #[derive(Debug, Clone, Default, Args)]
 pub struct CheckFlags {
     /// Prometheus for the queries of checks, as in http://prometheus.monitoring:9090; it may have a path
@@ -58,6 +52,10 @@ pub struct CheckFlags {
     #[arg(long, env = "SLUICE_PROMETHEUS_CLIENT_KEY", value_name = "FILE")]
     prometheus_client_key: Option<String>,
 
+    /// YAML file with more metric providers by name: Prometheus servers and Datadog
+    #[arg(long, env = "SLUICE_METRIC_PROVIDERS", value_name = "FILE")]
+    metric_providers: Option<String>,
+
     /// Hosts that the url of a check may name, as in smoke.example,10.0.0.7:8080; without it none
     #[arg(long, env = "SLUICE_CHECK_ALLOW", value_name = "HOSTS", value_delimiter = ',')]
     check_allow: Vec<String>,
@@ -81,87 +79,53 @@ impl CheckFlags {
         let allowed = super::allowed_hosts("--check-allow", &self.check_allow)?;
         // A client of its own, which does not show the client certificate.
         let client = (!allowed.is_empty()).then(|| Client::trusting(roots)).transpose();
-        let urls = client.map_err(|error| invalid("TLS", error))?.map(|it| Urls::new(it, allowed));
-        let cluster = self.cluster(cluster_name)?;
-        Ok(Sources { metrics: self.provider(roots)?, urls, cluster })
+        let hooks =
+            client.map_err(|error| invalid("TLS", error))?.map(|it| Hooks::new(it, allowed));
+        let cluster = (!cluster_name.is_empty()).then(|| cluster_name.to_owned());
+        Ok(Sources { providers: self.providers(roots)?, hooks, cluster })
     }
 
-    /// The store of metrics that the flags name.
-    fn provider(&self, roots: &ExtraRoots) -> Result<Option<Arc<dyn MetricProvider>>, Error> {
-        let Some(url) = given(self.prometheus_url.as_ref()) else { return Ok(None) };
-        Ok(Some(Arc::new(self.prometheus(url, roots)?)))
-    }
-
-    fn cluster(&self, name: &str) -> Result<Cluster, Error> {
-        let label = given(self.prometheus_cluster_label.as_ref());
-        let is_odd = |label: &&str| {
-            label.starts_with(|c: char| c.is_ascii_digit())
-                || label.contains(|c: char| !c.is_ascii_alphanumeric() && c != '_')
-        };
-        if let Some(label) = label.filter(is_odd) {
-            let remedy = "write one such as k8s_cluster, and give its value in --cluster-name";
-            return Err(invalid(CLUSTER_LABEL, format!("{label:?} is no label's name; {remedy}")));
+    /// Those of the file, and the one that the other flags describe.
+    fn providers(&self, roots: &ExtraRoots) -> Result<BTreeMap<String, Provider>, Error> {
+        let file = given(self.metric_providers.as_ref()).map(|path| providers::read(path, roots));
+        let mut all =
+            file.transpose().map_err(|problem| invalid(PROVIDERS, problem))?.unwrap_or_default();
+        let Some(url) = given(self.prometheus_url.as_ref()) else { return Ok(all) };
+        let settings = self.prometheus(url);
+        let provider = settings.provider(None, self.stand_in.clone(), roots);
+        let provider = provider.map_err(|(setting, problem)| invalid(setting.flag, problem))?;
+        match all.insert(Provider::PROMETHEUS.to_owned(), provider) {
+            None => Ok(all),
+            Some(_) => Err(invalid(
+                PROVIDERS,
+                "it has a provider prometheus, so leave out --prometheus-url",
+            )),
         }
-        let name = (!name.is_empty()).then(|| name.to_owned());
-        Ok(Cluster { name, label: label.map(str::to_owned) })
     }
 
-    fn prometheus(&self, url: &str, roots: &ExtraRoots) -> Result<Prometheus, Error> {
-        let url = Url::parse(url).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
-        // The value stays out of the messages, because it may hold a password.
-        let url = url.ok_or_else(|| invalid(URL, "expected http(s)://HOST[:PORT][/PATH]"))?;
-        if !url.username().is_empty() || url.password().is_some() {
-            return Err(invalid(URL, format!("it cannot have a user; use {BASIC}")));
+    fn prometheus(&self, url: &str) -> PrometheusSettings {
+        let value = |flag: &Option<String>| given(flag.as_ref()).map(str::to_owned);
+        PrometheusSettings {
+            url: url.to_owned(),
+            token_file: value(&self.prometheus_token_file),
+            basic_auth_file: value(&self.prometheus_basic_auth_file),
+            headers: self
+                .prometheus_header
+                .iter()
+                .filter(|it| !it.trim().is_empty())
+                .cloned()
+                .collect(),
+            cluster_label: value(&self.prometheus_cluster_label),
+            ca_file: value(&self.prometheus_ca_file),
+            client_cert: value(&self.prometheus_client_cert),
+            client_key: value(&self.prometheus_client_key),
         }
-        let client = self.stand_in.clone().map_or_else(|| self.client(roots), Ok)?;
-        let mut prometheus = Prometheus::new(client, url);
-        prometheus.credentials = self.credentials()?;
-        let headers = self.prometheus_header.iter().filter(|it| !it.trim().is_empty());
-        let headers: Result<_, &str> = headers.map(|it| it.parse()).collect();
-        prometheus.headers = headers.map_err(|problem| invalid("--prometheus-header", problem))?;
-        Ok(prometheus)
-    }
-
-    fn credentials(&self) -> Result<Option<Credentials>, Error> {
-        let files = [&self.prometheus_token_file, &self.prometheus_basic_auth_file];
-        let (name, credentials) = match files.map(|it| given(it.as_ref()).map(Secret::file)) {
-            [None, None] => return Ok(None),
-            [Some(token), None] => (TOKEN, Credentials::Bearer(token)),
-            [None, Some(pair)] => (BASIC, Credentials::Basic(pair)),
-            [Some(_), Some(_)] => return Err(invalid(TOKEN, format!("give either it or {BASIC}"))),
-        };
-        credentials.header().map_err(|problem| invalid(name, problem))?;
-        Ok(Some(credentials))
-    }
-
-    fn client(&self, roots: &ExtraRoots) -> Result<Client, Error> {
-        let authorities = pem(CA, self.prometheus_ca_file.as_ref())?.unwrap_or_default();
-        let mut connection =
-            Connection { roots: authorities, extra_roots: roots.clone(), ..Connection::default() };
-        let client = Client::with(&connection).map_err(|error| invalid(CA, error))?;
-        let certificate = pem(CERT, self.prometheus_client_cert.as_ref())?;
-        connection.identity = match (certificate, pem(KEY, self.prometheus_client_key.as_ref())?) {
-            (None, None) => return Ok(client),
-            (Some(certificate), Some(key)) => Some([certificate, key].concat()),
-            (Some(_), None) => return Err(invalid(CERT, format!("it needs {KEY}"))),
-            (None, Some(_)) => return Err(invalid(KEY, format!("it needs {CERT}"))),
-        };
-        Client::with(&connection).map_err(|error| invalid(CERT, format!("with {KEY}: {error}")))
     }
 }
 
 /// An empty environment variable counts as unset.
 fn given(value: Option<&String>) -> Option<&str> {
     value.map(String::as_str).filter(|value| !value.is_empty())
-}
-
-/// Ends with a line break, so that files can be concatenated.
-fn pem(name: &'static str, path: Option<&String>) -> Result<Option<Vec<u8>>, Error> {
-    let Some(path) = given(path) else { return Ok(None) };
-    match outbound::text::read(path.as_ref()) {
-        Ok(text) => Ok(Some((text + "\n").into_bytes())),
-        Err(error) => Err(invalid(name, format!("cannot read {path}: {error}"))),
-    }
 }
 
 fn invalid(name: &'static str, problem: impl std::fmt::Display) -> Error {
@@ -171,12 +135,25 @@ fn invalid(name: &'static str, problem: impl std::fmt::Display) -> Error {
 #[cfg(test)]
 mod tests {
     use jiff::{SignedDuration, Timestamp};
-    use sources::Range;
     use rustls::pki_types::PrivateKeyDer;
     use rustls::server::WebPkiClientVerifier;
+    use sources::Range;
 
     use super::*;
     use crate::flags::tests::parsed;
+
+    const URL: &str = "--prometheus-url";
+    const TOKEN: &str = "--prometheus-token-file";
+    const BASIC: &str = "--prometheus-basic-auth-file";
+    const CA: &str = "--prometheus-ca-file";
+    const CERT: &str = "--prometheus-client-cert";
+    const KEY: &str = "--prometheus-client-key";
+    const CLUSTER_LABEL: &str = "--prometheus-cluster-label";
+
+    fn prometheus(arguments: &[&str], url: &str) -> sources::Prometheus {
+        let settings = parsed(arguments).checks.prometheus(url);
+        settings.client(None, None, &ExtraRoots::default()).map_err(|(_, problem)| problem).unwrap()
+    }
 
     fn sources(arguments: &[&str]) -> Result<Sources, String> {
         parsed(arguments).checks.sources("", &ExtraRoots::default()).map_err(|it| it.to_string())
@@ -200,18 +177,69 @@ mod tests {
             let error = with(value).unwrap_err();
             assert!(error.starts_with(flag) && error.contains(problem), "{error}");
             assert!(!error.contains("sesame"), "{error}");
-            assert_eq!(with("").unwrap().metrics.is_some(), flag != URL);
+            assert_eq!(with("").unwrap().providers.is_empty(), flag == URL);
         }
         let both = sources(&[URL, "http://prometheus.invalid", TOKEN, "a", BASIC, "b"]);
         assert!(both.unwrap_err().contains("either"));
     }
 
     #[test]
+    fn a_file_names_more_providers_and_its_mistakes_have_their_place() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("providers.yaml").display().to_string();
+        let with = |text: &str| {
+            std::fs::write(&path, text).unwrap();
+            sources(&[URL, "http://prometheus.invalid", PROVIDERS, &path])
+        };
+        let keys = "apiKeyFile: ../../rustfmt.toml, applicationKeyFile: ../../rustfmt.toml";
+        let key = directory.path().join("key").display().to_string();
+        std::fs::write(&key, "sesame\n").unwrap();
+        let good = format!(
+            "\u{feff}thanos:\r\n  prometheus: {{url: 'http://a.invalid', clusterLabel: c, headers: [A=1]}}\r\n\
+             datadog:\r\n  datadog: {{apiKeyFile: {key}, applicationKeyFile: {key}}}\r\n"
+        );
+        let found = with(&good).unwrap().providers;
+        assert_eq!(Vec::from_iter(found.keys()), ["datadog", "prometheus", "thanos"]);
+        assert_eq!(found["thanos"].cluster_label.as_deref(), Some("c"));
+        assert_eq!(with("# none\n").unwrap().providers.len(), 1);
+        for (text, problem) in [
+            (
+                "a: {prometheus: {url: 'http://open:sesame@a.invalid'}}",
+                "a.prometheus.url: it cannot have a user; use basicAuthFile",
+            ),
+            (
+                "a: {prometheus: {url: 'http://a.invalid', tokenFile: no/such}}",
+                "a.prometheus.tokenFile: cannot read",
+            ),
+            ("a: {prometheus: {url: 'http://a.invalid', token: sesame}}", "unknown field `token`"),
+            (
+                "a: {prometheus: {url: 'http://a.invalid', headers: {Key: sesame}}}",
+                "a.prometheus.headers",
+            ),
+            ("a: {newrelic: {}}", "unknown field `newrelic`"),
+            ("a: {}", "a: needs either prometheus or datadog"),
+            ("A_b: {prometheus: {url: 'http://a.invalid'}}", "is no DNS label"),
+            (
+                "a: {datadog: {apiKeyFile: no/such, applicationKeyFile: no/such}}",
+                "a.datadog.apiKeyFile: cannot read",
+            ),
+            (
+                &format!("a: {{datadog: {{url: datadoghq.eu, {keys}}}}}"),
+                "a.datadog.url: expected http",
+            ),
+            ("prometheus: {prometheus: {url: 'http://a.invalid'}}", "leave out --prometheus-url"),
+            ("- a", "must be a map from names to providers"),
+        ] {
+            let error = with(text).unwrap_err();
+            assert!(error.starts_with(PROVIDERS) && error.contains(problem), "{error}");
+            assert!(!error.contains("sesame"), "{error}");
+        }
+    }
+
+    #[test]
     fn headers_are_repeated_or_on_lines_of_their_own() {
         let headers = ["--prometheus-header=A=1,2\nB=2", "--prometheus-header=C=3"];
-        let flags = parsed(&headers).checks;
-        let prometheus = flags.prometheus("http://prometheus.invalid", &ExtraRoots::default());
-        assert_eq!(prometheus.unwrap().headers.len(), 3);
+        assert_eq!(prometheus(&headers, "http://prometheus.invalid").headers.len(), 3);
     }
 
     #[tokio::test]
@@ -243,7 +271,7 @@ mod tests {
         let server = process::http_server::HttpServer::new(listener, router);
         tokio::spawn(server.with_tls(config.unwrap()).serve(std::future::pending()));
         let ask = async |flags: &[&str]| {
-            let prometheus = sources(&[&[URL, &url], flags].concat()).unwrap().metrics.unwrap();
+            let prometheus = prometheus(flags, &url);
             let (at, step) = (Timestamp::UNIX_EPOCH, SignedDuration::from_secs(1));
             let range = Range { start: at, end: at, step };
             format!("{:?}", prometheus.query_range("shop", "up", range).await)

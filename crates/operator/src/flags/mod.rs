@@ -5,6 +5,8 @@ mod checks;
 mod consul;
 pub mod gates;
 mod kruise;
+mod notifications;
+mod providers;
 mod slack;
 
 pub use checks::CheckFlags;
@@ -163,6 +165,9 @@ pub struct Flags {
     #[command(flatten)]
     pub slack: SlackFlags,
 
+    #[command(flatten)]
+    pub(crate) notifications: notifications::NotificationFlags,
+
     /// How long to go on after a stop signal, while the API server moves to other replicas; by
     /// default 5s if it reaches the webhook by the Service, else 0
     #[arg(long, env = "SLUICE_SHUTDOWN_DELAY", value_name = "DURATION", value_parser = go::duration)]
@@ -242,6 +247,7 @@ impl Flags {
             checks: self.checks.sources(&self.callback.cluster_name, &roots)?,
             callbacks: Some(self.callback.callbacks(&roots)?),
             slack: self.slack.settings(&self.callback.cluster_name, &roots)?,
+            notifications: self.notifications.receiver(&self.callback.cluster_name, &roots)?,
         })
     }
 

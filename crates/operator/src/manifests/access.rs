@@ -3,8 +3,8 @@
 use super::{Install, labels};
 use crate::NAME;
 use crate::permissions::{
-    AUTHORITY, ELECTION, ISTIO, ISTIO_LOOKUPS, NODES, REGISTRATION, Rule, SERVED, TRAFFIC,
-    TRAFFIC_LOOKUPS, custom_rule,
+    AUTHORITY, ELECTION, HOOK_SECRETS, ISTIO, ISTIO_LOOKUPS, JOBS, NODES, REGISTRATION, Rule,
+    SERVED, TRAFFIC, TRAFFIC_LOOKUPS, custom_rule,
 };
 use serde_json::{Value, json};
 
@@ -19,7 +19,12 @@ pub(super) fn manifests(install: &Install) -> Vec<Value> {
         None => (written(&[SERVED, NODES, REGISTRATION]), written(&[ELECTION, AUTHORITY])),
         Some(_) => (written(&[SERVED]), written(&[ELECTION])),
     };
-    all.extend(role(install, NAME, install.only.as_deref(), &[served, routing(install)].concat()));
+    all.extend(role(
+        install,
+        NAME,
+        install.only.as_deref(),
+        &[served, routing(install), checks(install)].concat(),
+    ));
     all.extend(role(install, OWN, home, &own));
     all
 }
@@ -41,6 +46,11 @@ fn routing(install: &Install) -> Vec<Value> {
     }
     rules.extend(install.custom_kinds.iter().map(custom_rule));
     rules
+}
+
+fn checks(install: &Install) -> Vec<Value> {
+    let asked = [(install.check_jobs, JOBS), (install.check_secrets, HOOK_SECRETS)];
+    written(&asked.map(|(is_asked, rules)| if is_asked { rules } else { &[] }))
 }
 
 fn account(install: &Install) -> Value {

@@ -34,6 +34,10 @@ pub struct Install {
     pub traffic_routing: bool,
     /// The same, with Istio's kinds.
     pub istio: bool,
+    /// Whether checks may run Jobs.
+    pub check_jobs: bool,
+    /// Whether hooks may send values of Secrets.
+    pub check_secrets: bool,
     /// The same, with these kinds.
     pub custom_kinds: Vec<CustomKind>,
 }
@@ -129,6 +133,8 @@ pub fn generated_files() -> Vec<(String, String)> {
         crds: false,
         traffic_routing: false,
         istio: false,
+        check_jobs: false,
+        check_secrets: false,
         custom_kinds: Vec::new(),
     };
     let text = format!("# Made by `cargo xtask generate`; do not edit.\n{}", install.yaml());

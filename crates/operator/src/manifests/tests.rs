@@ -24,6 +24,8 @@ fn install(only: Option<&str>) -> Install {
         crds: false,
         traffic_routing: false,
         istio: false,
+        check_jobs: false,
+        check_secrets: false,
         custom_kinds: Vec::new(),
     }
 }

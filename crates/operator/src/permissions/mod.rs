@@ -7,8 +7,10 @@
 //! The operator also reads `/version` and discovery at startup. Every authenticated account may do
 //! that, so they are not listed.
 
+mod checks;
 mod traffic;
 
+pub use self::checks::{HOOK_SECRETS, JOBS};
 pub(crate) use self::traffic::custom_rule;
 pub use self::traffic::{CUSTOM_VERBS, ISTIO, ISTIO_LOOKUPS, TRAFFIC, TRAFFIC_LOOKUPS};
 use crate::{certificates, registration};
@@ -435,6 +437,8 @@ mod tests {
             TRAFFIC_LOOKUPS,
             ISTIO,
             ISTIO_LOOKUPS,
+            JOBS,
+            HOOK_SECRETS,
             ELECTION,
             AUTHORITY,
             REGISTRATION,
@@ -450,7 +454,7 @@ mod tests {
 
     #[test]
     fn no_rollout_can_route_through_a_kind_that_is_granted_for_another_purpose() {
-        for rule in [SERVED, NODES, ELECTION, AUTHORITY, REGISTRATION, OWNERSHIP].concat() {
+        for rule in [SERVED, NODES, JOBS, ELECTION, AUTHORITY, REGISTRATION, OWNERSHIP].concat() {
             assert!(resources::rollout::traffic::kinds::is_protected(rule.group), "{rule:?}");
         }
     }

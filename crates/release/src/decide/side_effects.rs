@@ -57,7 +57,14 @@ pub(super) fn of(
         && before.setup.checks.answer != after.setup.checks.answer
         && let Some(check) = &before.observed.check
     {
-        let message = format!("The checks in {cluster} are skipped. They say {}.", check.verdict);
+        let message = match &check.run {
+            Some(run) => format!(
+                "{} is {} in {cluster}. The other checks still run.",
+                run.name,
+                run.waived()
+            ),
+            None => format!("The checks in {cluster} are skipped. They say {}.", check.verdict),
+        };
         add(SideEffectKind::SkipsChecks, message);
     }
     if let Some(held) = before.held_successor.as_ref().filter(|_| after.latest) {

@@ -92,6 +92,7 @@ pub(super) fn report(
         |it: &StateReason| matches!(it.code, ReasonCode::PodsCrash | ReasonCode::ImageUnavailable);
     match pod_trouble {
         _ if rollout.common().paused => ClusterReport::Paused,
+        _ if let Some(reason) = checks::awaited_approval(rollout) => ClusterReport::Blocked(reason),
         Some(trouble) if !reached || fatal(&trouble) => ClusterReport::PodsInTrouble(trouble),
         _ if reached => ClusterReport::Reached,
         _ => ClusterReport::Moving,

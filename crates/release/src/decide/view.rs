@@ -217,7 +217,11 @@ pub fn needs_person(release: &ReleaseRecord, settings: &ReleaseSettings, now: Mo
             .any(|it| it.code == ReasonCode::FreezeEnded)
         || troubled
             .filter_map(TargetRecord::known_reason)
-            .any(|it| now.since(it.since) >= settings.timings.needs_you_after)
+            // Only an approval blocks with this code, and it never passes by itself.
+            .any(|it| {
+                it.code == ReasonCode::Checking
+                    || now.since(it.since) >= settings.timings.needs_you_after
+            })
 }
 
 pub(super) fn has_pod_trouble(target: &TargetRecord) -> bool {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use bedrock::ServiceKind;
 use engine::world::Pod;
-use resources::statefulset_rollout::image_version;
+use resources::version::image_version;
 
 use super::{
     AnyRollout, LiveBudget, LiveMetadata, LiveRollout, LiveStatefulsetRollout, LiveWorkload, PodSet,

@@ -6,7 +6,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use kube::core::{Selector, SelectorExt};
 use resources::canonical::fingerprint;
 use resources::rollout::names::IN_PROGRESSING;
-use resources::statefulset_rollout::pod_version;
+use resources::version::pod_version;
 use serde::Deserialize;
 use serde_json::Value;
 

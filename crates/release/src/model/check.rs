@@ -1,7 +1,7 @@
 //! The checks of a release, and what a cluster's operator has made of them.
 
 use bedrock::{OnFailure, Orchestration, Promotion};
-use engine::analysis::{Number, Reason, Verdict};
+use engine::analysis::{Number, Reason, Verdict, When};
 use engine::checks::{CheckRecord, CheckStatus, PastLook};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -30,6 +30,9 @@ pub struct CheckDefinition {
     pub divided_by: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub url: Option<String>,
+    /// The CronJob of a check that runs a Job.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cron_job: Option<String>,
 }
 
 named_enum! {
@@ -63,8 +66,32 @@ pub struct CheckView {
     /// Known once the step's Pods are ready.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub earliest_pass: Option<Moment>,
+    /// BeforeRelease, BeforeTraffic or AfterRelease, while the cluster is at the checks of that place.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub when: Option<String>,
+    /// The one check that `skipChecks` would get past. Without it, that waives the step.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub run: Option<AwaitedRun>,
     /// In the order of the spec. Empty before the first look.
     pub checks: Vec<CheckRow>,
+}
+
+/// A Job, hook or approval that a cluster waits for.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct AwaitedRun {
+    /// New for each run of the check.
+    pub id: String,
+    /// The check's name.
+    pub name: String,
+    /// Whether it waits for a person.
+    pub approval: bool,
+}
+
+impl AwaitedRun {
+    /// What `skipChecks` does to it.
+    pub(crate) fn waived(&self) -> &'static str {
+        if self.approval { "approved" } else { "skipped" }
+    }
 }
 
 /// One check at its last look. A number that is unknown is left out.
@@ -141,10 +168,11 @@ impl super::LaunchPlan {
 }
 
 impl From<resources::checks::CheckSpec> for CheckDefinition {
-    fn from(
-        resources::checks::CheckSpec { name, query, divided_by, url, .. }: resources::checks::CheckSpec,
-    ) -> Self {
-        Self { name, query, divided_by, url }
+    fn from(check: resources::checks::CheckSpec) -> Self {
+        let resources::checks::CheckSpec { name, query, divided_by, url, job, datadog, .. } = check;
+        let (query, divided_by) =
+            datadog.map_or((query, divided_by), |it| (Some(it.query), it.divided_by));
+        Self { name, query, divided_by, url, cron_job: job.map(|it| it.cron_job) }
     }
 }
 
@@ -178,6 +206,13 @@ impl CheckView {
             since: status.watch.since.into(),
             at: status.at.map(Moment::from),
             earliest_pass: status.earliest_pass.map(Moment::from),
+            when: (status.watch.when != When::DuringStep)
+                .then(|| status.watch.when.name().to_owned()),
+            run: status.waivable_run().map(|run| AwaitedRun {
+                id: status.waiver_id(),
+                name: run.name().to_owned(),
+                approval: run.is_approval(),
+            }),
             checks: status.checks.iter().map(CheckRow::from).collect(),
         }
     }
@@ -186,6 +221,17 @@ impl CheckView {
     pub fn worst(&self) -> Option<&CheckRow> {
         let alike = self.checks.iter().filter(|it| it.verdict == self.verdict);
         alike.min_by_key(|it| it.has_reason(Reason::OtherStep))
+    }
+
+    /// The check that has this reason, while the checks hold the step.
+    pub(crate) fn waiting_with(&self, reason: Reason) -> Option<&CheckRow> {
+        self.checks.iter().find(|it| it.has_reason(reason)).filter(|_| self.verdict.holds())
+    }
+
+    /// Where the release is, if that is not within a step.
+    pub fn place(&self) -> Option<&'static str> {
+        let when = When::of(self.when.as_ref()?).filter(|it| *it != When::BeforeTraffic);
+        when.map(When::words)
     }
 }
 

@@ -26,8 +26,18 @@ pub struct CheckStanding {
 /// It names what the person saw, so that it reaches no later step or failure.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub enum CheckAnswer {
-    Skip { revision: String, step: u32, note: String },
-    Retry { since: Moment },
+    Skip {
+        revision: String,
+        step: u32,
+        note: String,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        when: Option<String>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        run: Option<String>,
+    },
+    Retry {
+        since: Moment,
+    },
 }
 
 impl CheckStanding {
@@ -39,7 +49,11 @@ impl CheckStanding {
 impl CheckAnswer {
     pub(crate) fn is_about(&self, check: &CheckView) -> bool {
         match self {
-            Self::Skip { revision, step, .. } => (revision, *step) == (&check.revision, check.step),
+            Self::Skip { revision, step, when, run, .. } => {
+                let id = check.run.as_ref().map(|it| &it.id);
+                (revision, *step, when, run.as_ref())
+                    == (&check.revision, check.step, &check.when, id)
+            }
             Self::Retry { since } => *since == check.since,
         }
     }

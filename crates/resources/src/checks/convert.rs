@@ -1,10 +1,15 @@
 //! From a `RolloutCheck` to the engine's spec.
 
-use engine::analysis::{self, Check, CheckSource, Number, Query, Rule, Spec, Tolerance};
+use engine::analysis::{
+    self, Check, CheckSource, Datadog, Job, Language, Number, Query, Rule, Spec, Tolerance,
+};
 
 use super::preset::{Preset, RANGE_SECONDS};
-use super::{CheckSpec, OnNoData, RolloutCheckSpec, Worse};
+use super::{CheckSpec, OnBreach, OnNoData, RolloutCheckSpec, When, Worse, hook};
 use crate::finding::{Finding, Severity};
+
+const JOB_TIMEOUT_SECONDS: u32 = 600;
+const DATADOG_DELAY_SECONDS: u32 = 60;
 
 impl RolloutCheckSpec {
     /// The spec with its defaults. The error is its first, if it was stored past the webhook.
@@ -16,10 +21,10 @@ impl RolloutCheckSpec {
     /// The checks for display, with the queries behind the presets.
     pub fn expanded_checks(&self) -> Vec<CheckSpec> {
         let expanded = |(written, check): (&CheckSpec, Check)| match check.source {
-            CheckSource::Query(Query { query, divided_by, .. }) => {
+            CheckSource::Query(Query { query, divided_by, language: Language::PromQl, .. }) => {
                 CheckSpec { query: Some(query), divided_by, ..written.clone() }
             }
-            CheckSource::Url(_) => written.clone(),
+            _ => written.clone(),
         };
         self.checks.iter().zip(self.with_defaults().checks).map(expanded).collect()
     }
@@ -38,16 +43,33 @@ impl RolloutCheckSpec {
     }
 
     fn check(&self, check: &CheckSpec, shared: &Spec) -> Check {
-        let source = match &check.url {
-            Some(url) => CheckSource::Url(url.trim().to_owned()),
-            None => CheckSource::Query(self.query(check, shared)),
+        let source = match (&check.url, &check.job) {
+            (Some(url), _) => CheckSource::Hook(hook::to_engine(check, url)),
+            (None, Some(job)) => CheckSource::Job(Job {
+                cron_job: job.cron_job.clone(),
+                timeout_seconds: check.timeout_seconds.unwrap_or(JOB_TIMEOUT_SECONDS),
+                release_image: job.release_image,
+            }),
+            (None, None) if check.approval == Some(true) => CheckSource::Approval,
+            (None, None) => CheckSource::Query(self.query(check, shared)),
+        };
+        let on_breach = match check.on_breach {
+            None | Some(OnBreach::Fail) => analysis::OnBreach::Fail,
+            Some(OnBreach::Hold) => analysis::OnBreach::Hold,
         };
         let on_no_data = match check.on_no_data.unwrap_or_default() {
             OnNoData::Hold => analysis::OnNoData::Hold,
             OnNoData::Skip => analysis::OnNoData::Skip,
         };
         let steps = check.steps.clone().unwrap_or_default();
-        Check { name: check.name.clone(), source, on_no_data, steps }
+        Check {
+            name: check.name.clone(),
+            source,
+            on_no_data,
+            steps,
+            when: check.place(),
+            on_breach,
+        }
     }
 
     fn query(&self, check: &CheckSpec, shared: &Spec) -> Query {
@@ -63,12 +85,37 @@ impl RolloutCheckSpec {
                 ..Query::default()
             },
         };
+        let base = check.datadog.as_ref().map_or(base, |datadog| Query {
+            query: datadog.query.clone(),
+            divided_by: datadog.divided_by.clone(),
+            language: Language::Datadog(Datadog {
+                version_tag: datadog.version_tag.clone(),
+                delay_seconds: datadog.delay_seconds.unwrap_or(DATADOG_DELAY_SECONDS),
+            }),
+            pod_label: Some("pod_name".to_owned()),
+            namespace_label: Some("kube_namespace".to_owned()),
+            ..Query::default()
+        });
         Query {
+            provider: check.provider.clone(),
             rule: rule(check, base.rule),
-            pod_label: check.pod_label.clone(),
-            namespace_label: check.namespace_label.clone(),
+            pod_label: check.pod_label.clone().or(base.pod_label),
+            namespace_label: check.namespace_label.clone().or(base.namespace_label),
             follows_load: check.follows_load.or(base.follows_load),
             ..base
+        }
+    }
+}
+
+impl CheckSpec {
+    /// Its `when`, or the default.
+    pub fn place(&self) -> analysis::When {
+        match self.when {
+            None if self.approval == Some(true) => analysis::When::BeforeRelease,
+            Some(When::BeforeRelease) => analysis::When::BeforeRelease,
+            Some(When::BeforeTraffic) => analysis::When::BeforeTraffic,
+            None | Some(When::DuringStep) => analysis::When::DuringStep,
+            Some(When::AfterRelease) => analysis::When::AfterRelease,
         }
     }
 }

@@ -1,7 +1,6 @@
 //! The rules for the fields of one check.
 
 use std::fmt::Display;
-use std::num::IntErrorKind;
 
 use engine::analysis::{PODS, Spec, VARIABLES, variables_in};
 
@@ -102,6 +101,8 @@ impl Fields<'_> {
                 self.breaks(&format!("steps[{index}]"), step, &rule);
             }
         }
+        self.foreign_fields(check);
+        self.place(check);
         if let Some(preset) = &check.preset {
             return self.preset(check, preset);
         }
@@ -109,13 +110,13 @@ impl Fields<'_> {
             (Some(_), Some(_)) => {
                 self.error("url", "cannot go with `query`", "make them two checks");
             }
-            (None, None) => self.error("", "needs a `preset`, a `query` or a `url`", "add one"),
+            (None, None) => self.other_kind(check),
             (Some(query), None) => self.query(check, query),
-            (None, Some(url)) => self.url(check, url.trim()),
+            (None, Some(url)) => self.hook(check, url.trim()),
         }
     }
 
-    fn text(&mut self, field: &str, text: &str) {
+    pub(super) fn text(&mut self, field: &str, text: &str) {
         let length = text.chars().count();
         if text.trim().is_empty() {
             self.error(field, "is empty", "fill it in");
@@ -130,13 +131,24 @@ impl Fields<'_> {
                 &format!("has the unknown variable {name}"),
                 &format!("there are {known}"),
             );
-        } else if let Some(name) = VARIABLES.iter().find(|it| text.contains(&format!("${{{it}}}")))
-        {
-            let message = format!("has ${{{name}}}, which Sluice does not replace");
-            self.warning(field, &message, &format!("write ${name}"));
         } else if ["\"$pods", "'$pods"].iter().any(|it| text.contains(it)) {
             let message = "has $pods in quotes, but it stands for whole label matchers";
             self.warning(field, message, "write metric{$pods}");
+        } else {
+            self.foreign_variables(field, text);
+        }
+    }
+
+    /// Warns of variables as shells, Flagger and Argo Rollouts write them.
+    pub(super) fn foreign_variables(&mut self, field: &str, text: &str) {
+        let begins_name =
+            |it: &str| it.trim_start().starts_with(|c: char| c.is_alphabetic() || c == '.');
+        if let Some(name) = VARIABLES.iter().find(|it| text.contains(&format!("${{{it}}}"))) {
+            let message = format!("has ${{{name}}}, which Sluice does not replace");
+            self.warning(field, &message, &format!("write ${name}"));
+        } else if text.split("{{").skip(1).any(|it| begins_name(it) && it.contains("}}")) {
+            let message = "has {{ … }}, which Sluice does not replace";
+            self.warning(field, message, "write a variable such as $name or $namespace");
         }
     }
 
@@ -190,7 +202,7 @@ impl Fields<'_> {
         }
     }
 
-    fn rule(&mut self, check: &CheckSpec) {
+    pub(super) fn rule(&mut self, check: &CheckSpec) {
         let limit = match (check.max, check.min) {
             (Some(_), Some(_)) => {
                 return self.error("min", "cannot go with `max`", "make them two checks");
@@ -238,38 +250,10 @@ impl Fields<'_> {
             _ => {}
         }
     }
-
-    fn url(&mut self, check: &CheckSpec, url: &str) {
-        let others = [
-            ("dividedBy", check.divided_by.is_some()),
-            ("worse", check.worse.is_some()),
-            ("podLabel", check.pod_label.is_some()),
-            ("namespaceLabel", check.namespace_label.is_some()),
-            ("followsLoad", check.follows_load.is_some()),
-        ];
-        let numbers = numbers(check).map(|(field, value)| (field, value.is_some()));
-        for (field, _) in others.into_iter().chain(numbers).filter(|(_, is_set)| *is_set) {
-            self.error(field, "cannot go with `url`, which is judged by its status", "remove it");
-        }
-        let rest = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://"));
-        let (problem, action) = match rest.and_then(|rest| rest.split(['/', '?', '#']).next()) {
-            _ if url.is_empty() => return,
-            None => ("must begin with https:// or http://", "write the whole address"),
-            Some(host) if host.is_empty() || host.starts_with(':') => ("has no host", "add one"),
-            Some(host) if host.contains('@') => {
-                ("holds credentials, which are never sent", "remove them")
-            }
-            Some(host) if has_bad_port(host) => ("has a port above 65535", "correct the port"),
-            Some(_) if url.contains(char::is_whitespace) => ("has a space in it", "write %20"),
-            Some(_) if has_pods(url) => ("has $pods, which only a query can use", "remove it"),
-            Some(_) => return,
-        };
-        self.error("url", problem, action);
-    }
 }
 
 /// The tolerances, then the limits.
-fn numbers(check: &CheckSpec) -> [(&'static str, Option<f64>); 4] {
+pub(super) fn numbers(check: &CheckSpec) -> [(&'static str, Option<f64>); 4] {
     [
         ("tolerancePercent", check.tolerance_percent),
         ("tolerance", check.tolerance),
@@ -278,11 +262,6 @@ fn numbers(check: &CheckSpec) -> [(&'static str, Option<f64>); 4] {
     ]
 }
 
-fn has_bad_port(host: &str) -> bool {
-    let port = host.rsplit_once(':').map(|(_, port)| port.parse::<u16>());
-    matches!(port, Some(Err(error)) if *error.kind() == IntErrorKind::PosOverflow)
-}
-
-fn has_pods(text: &str) -> bool {
+pub(super) fn has_pods(text: &str) -> bool {
     variables_in(text).any(|name| name == PODS)
 }

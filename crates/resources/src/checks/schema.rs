@@ -5,6 +5,7 @@ use schemars::{Schema, SchemaGenerator, json_schema};
 
 pub(super) const MOST_CHECKS: usize = 10;
 pub(super) const LONGEST_TEXT: usize = 8192;
+pub(super) const METHODS: [&str; 5] = ["GET", "POST", "PUT", "PATCH", "DELETE"];
 
 pub(super) fn duration(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "type": "integer", "format": "int32", "minimum": 10, "multipleOf": 10 })
@@ -48,4 +49,21 @@ pub(super) fn steps(_: &mut SchemaGenerator) -> Schema {
 
 pub(super) fn flag(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "type": "boolean" })
+}
+
+pub(super) fn when(_: &mut SchemaGenerator) -> Schema {
+    let names = Vec::from_iter(engine::analysis::When::ALL.iter().map(|it| it.name()));
+    json_schema!({ "type": "string", "enum": names })
+}
+
+pub(super) fn on_breach(_: &mut SchemaGenerator) -> Schema {
+    json_schema!({ "type": "string", "enum": ["Fail", "Hold"] })
+}
+
+pub(super) fn method(_: &mut SchemaGenerator) -> Schema {
+    json_schema!({ "type": "string", "enum": METHODS })
+}
+
+pub(super) fn json(_: &mut SchemaGenerator) -> Schema {
+    json_schema!({ "x-kubernetes-preserve-unknown-fields": true })
 }

@@ -1,13 +1,16 @@
 //! The fields of a `RolloutCheck`.
 
+use std::collections::BTreeMap;
+
 use kube::CustomResource;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
 
-use super::schema;
+use super::{DatadogSpec, ExpectSpec, HeaderSpec, JobSpec, schema};
 
 /// The fields of more than one word. Findings name them in backticks, for formats that spell them otherwise.
-pub const FIELDS: [&str; 9] = [
+pub const FIELDS: [&str; 18] = [
     "durationSeconds",
     "warmUpSeconds",
     "rangeSeconds",
@@ -17,6 +20,15 @@ pub const FIELDS: [&str; 9] = [
     "dividedBy",
     "tolerancePercent",
     "onNoData",
+    "onBreach",
+    "timeoutSeconds",
+    "flaggerMetadata",
+    "valueFrom",
+    "secretKeyRef",
+    "cronJob",
+    "releaseImage",
+    "versionTag",
+    "delaySeconds",
 ];
 
 /// The checks that each step of a rollout must pass.
@@ -68,12 +80,18 @@ pub struct RolloutCheckSpec {
     pub namespace_label: Option<String>,
 }
 
-/// One preset, query or URL.
+/// One preset, query, URL, Job or approval.
 #[derive(JsonSchema, Serialize, Deserialize, Clone, Debug, Default, PartialEq)]
 #[serde(rename_all = "camelCase")]
 pub struct CheckSpec {
     /// A DNS label that no other check here has.
     pub name: String,
+
+    /// When it runs: BeforeRelease (before the first Pod), BeforeTraffic (when a step's Pods are ready),
+    /// DuringStep (the default, except for an approval) or AfterRelease (after the last step).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "schema::when")]
+    pub when: Option<When>,
 
     /// Instead of a query: a built-in one, with its own rule unless the check has a tolerance, max or min.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -81,8 +99,8 @@ pub struct CheckSpec {
     pub preset: Option<String>,
 
     /// PromQL with one series for each Pod. $pods stands for the matchers of the namespace and the Pods;
-    /// $namespace, $name, $revision, $podRevision and $cluster describe the workload. Without $pods: one
-    /// series, and max or min.
+    /// $namespace, $name, $revision, $podRevision, $version, $step and $cluster describe the release.
+    /// Without $pods: one series, and max or min.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::text")]
     pub query: Option<String>,
@@ -92,10 +110,62 @@ pub struct CheckSpec {
     #[schemars(schema_with = "schema::text")]
     pub divided_by: Option<String>,
 
-    /// Instead of a query: one GET for each look. 2xx is good; 412, 500 and 503 are breaches.
+    /// Instead of PromQL: a query to Datadog.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub datadog: Option<DatadogSpec>,
+
+    /// The metric provider in the operator's settings; by default prometheus, or datadog.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "schema::text")]
+    pub provider: Option<String>,
+
+    /// Instead of a query: an address that is called at each look, or outside a step until it has a result.
+    /// 2xx is good; 412 and 500 are breaches, and so is 503 for a GET.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(schema_with = "schema::text")]
     pub url: Option<String>,
+
+    /// The HTTP method; by default GET, or POST if there is a body.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "schema::method")]
+    pub method: Option<String>,
+
+    /// HTTP headers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub headers: Option<Vec<HeaderSpec>>,
+
+    /// JSON to send. Variables are replaced in its strings.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "schema::json")]
+    pub body: Option<Value>,
+
+    /// Instead of body: sends what Flagger does, with this metadata.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub flagger_metadata: Option<BTreeMap<String, String>>,
+
+    /// A test of a field in the JSON answer. A wrong value is a breach.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expect: Option<ExpectSpec>,
+
+    /// Instead of a query: a Job, which must complete.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub job: Option<JobSpec>,
+
+    /// Instead of a query: true waits for `sluice approve`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "schema::flag")]
+    pub approval: Option<bool>,
+
+    /// How long a call may take, by default 15; or a Job, by default 600.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "schema::range")]
+    pub timeout_seconds: Option<u32>,
+
+    /// For a URL or query that runs once: whether three breaches in a row Fail (the default), or Hold the
+    /// release until an answer is good.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(schema_with = "schema::on_breach")]
+    pub on_breach: Option<OnBreach>,
 
     /// The direction of harm in a comparison: Higher (the default) or Lower.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -167,4 +237,26 @@ pub enum OnNoData {
     Hold,
     /// Let the step end.
     Skip,
+}
+
+/// The place in a release at which a check runs.
+#[derive(Serialize, Deserialize, Clone, Copy, Debug, PartialEq, Eq, JsonSchema)]
+pub enum When {
+    /// Before the first Pod.
+    BeforeRelease,
+    /// When a step's Pods are ready, before it gives them its share of the traffic.
+    BeforeTraffic,
+    /// Throughout a step.
+    DuringStep,
+    /// After the last step, while the way back is open.
+    AfterRelease,
+}
+
+/// What three breaches in a row do to a check that runs once.
+#[derive(Serialize, Deserialize, Clone, Copy, Debug, PartialEq, Eq, JsonSchema)]
+pub enum OnBreach {
+    /// It fails.
+    Fail,
+    /// It is asked again, until an answer is good.
+    Hold,
 }

@@ -1,5 +1,7 @@
 //! Holds the checks' `steps` against those of a rollout.
 
+use engine::analysis::When;
+
 use super::RolloutCheckSpec;
 use crate::finding::Finding;
 
@@ -7,6 +9,7 @@ impl RolloutCheckSpec {
     /// Warns of `steps` that `owner` lacks, and of its own that no check applies to. `word` is its word for one.
     pub fn step_findings(&self, owner: &str, word: &str, steps: &[u32]) -> Vec<Finding> {
         let checks = self.with_defaults().checks;
+        let of_steps = || checks.iter().filter(|it| it.when.own_step() == When::DuringStep);
         let mut findings = Vec::new();
         for (index, check) in checks.iter().enumerate() {
             if let Some(lacking) = check.steps.iter().find(|it| !steps.contains(it)) {
@@ -16,8 +19,9 @@ impl RolloutCheckSpec {
             }
         }
         let mut unchecked = steps.to_vec();
-        unchecked.retain(|step| !checks.iter().any(|it| it.applies_to(*step)));
-        if !unchecked.is_empty() {
+        unchecked.retain(|step| !of_steps().any(|it| it.applies_to(*step)));
+        // One smoke test says nothing of whether the other steps were meant to be watched.
+        if !unchecked.is_empty() && of_steps().any(|it| !it.runs_once()) {
             let message = format!("has none for {word} {} of {owner}", list(&unchecked));
             let action = "extend the `steps` of a check, or add one without";
             findings.push(Finding::warning("spec.checks", message).with_action(action));

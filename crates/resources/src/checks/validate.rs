@@ -139,7 +139,9 @@ impl RolloutCheckSpec {
                 Fields { path: format!("spec.checks[{index}]"), findings: &mut findings };
             fields.name(check, &self.checks[..index]);
             fields.check(check);
-            fields.labels(check.pod_label.as_deref(), check.namespace_label.as_deref(), &spec);
+            if check.datadog.is_none() {
+                fields.labels(check.pod_label.as_deref(), check.namespace_label.as_deref(), &spec);
+            }
         }
         if findings.is_empty() && spec.checks.iter().all(Check::is_comparison) {
             let problem = "has only comparisons, which miss harm that also reaches the stable Pods, \

@@ -67,7 +67,7 @@ pub struct RolloutStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stable_nodes: Option<i64>,
 
-    /// The verdict on the current or last step, if the annotation sluice.dev/check names a RolloutCheck.
+    /// The verdict on the current or last step, if it has checks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub check: Option<crate::step_check::CheckStatus>,
 
@@ -122,6 +122,10 @@ pub struct RolloutStatus {
     /// The Slack message that is edited as the release goes on.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub slack_message: Option<crate::slack::SlackMessage>,
+
+    /// The messages to the operator's --notify-url.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub notifications: Option<crate::notifications::Notifications>,
 
     #[serde(flatten)]
     #[schemars(skip)]

@@ -18,9 +18,9 @@ use super::status::{
     BuildMetadata, PodEntry, RolloutPhase, StatefulsetApplied, StatefulsetRolloutStatus,
     StatusCondition,
 };
-use super::version::pod_version;
 use crate::narrow;
 use crate::step_check::CheckStatus;
+use crate::version::pod_version;
 
 /// From this many Pods on, rows of settled Pods omit values that the rest of the status implies. A
 /// thousand full rows would take 256 KiB.
@@ -168,6 +168,7 @@ pub fn status(status: &inner::Status, resource: &StatefulsetRollout) -> Stateful
         },
         notices: before.map(|before| before.notices.clone()).unwrap_or_default(),
         slack_message: before.and_then(|before| before.slack_message.clone()),
+        notifications: before.and_then(|before| before.notifications.clone()),
         consul_services: Some(status.consul_services.clone()).filter(|names| !names.is_empty()),
         statefulset_name: status.workload_name.clone(),
         statefulset_spec_current: status.spec_current,

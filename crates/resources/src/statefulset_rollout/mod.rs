@@ -19,7 +19,6 @@ pub mod spec;
 pub mod statefulset;
 pub mod status;
 pub mod validate;
-pub mod version;
 
 pub use callback::{Callback, CallbackReport, CallbackState, NOT_CALLED_BACK, queue_callback};
 pub use convert::{engine_rollout, engine_status, status};
@@ -39,7 +38,6 @@ pub use status::{
     StatefulsetRolloutStatus, StatusCondition,
 };
 pub use validate::{Capabilities, denies, immutable_changes, validate};
-pub use version::{PodVersion, image_version, pod_version};
 
 /// The schema of the only version, as JSON.
 pub(crate) fn crd_schema() -> &'static Value {

@@ -78,6 +78,10 @@ pub struct StatefulsetRolloutStatus {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub slack_message: Option<SlackMessage>,
 
+    /// The messages to the operator's --notify-url.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub notifications: Option<crate::notifications::Notifications>,
+
     /// The named Consul services that exist; absent when none does.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub consul_services: Option<Vec<String>>,
@@ -127,7 +131,7 @@ pub struct StatefulsetRolloutStatus {
     #[serde(skip_serializing_if = "HistoryStatus::is_empty")]
     pub history: HistoryStatus,
 
-    /// The verdict on the current or last step, if the annotation sluice.dev/check names a RolloutCheck.
+    /// The verdict on the current or last step, if it has checks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub check: Option<crate::step_check::CheckStatus>,
 

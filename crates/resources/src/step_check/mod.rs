@@ -1,9 +1,11 @@
 //! A rollout's side of its checks: the annotations that steer them, and `status.check`.
 
 mod inputs;
+mod run;
 mod status;
 
 pub use inputs::{Baseline, ReadyPod, RejectedTime, Routed};
+pub use run::{JobRecord, Run};
 pub use status::{CheckRecord, CheckStatus, PastLook, Waiver};
 
 use std::collections::BTreeMap;
@@ -14,7 +16,7 @@ use serde_json::Value;
 
 use crate::finding::{Finding, quoted};
 
-/// Waives the step that it names as `REVISION/STEP`.
+/// Waives the step that it names as `REVISION/STEP`. With more behind that, it waives or approves one run.
 pub const SKIP_ANNOTATION: &str = "sluice.dev/skip-check";
 /// Says why.
 pub const NOTE_ANNOTATION: &str = "sluice.dev/skip-check-note";
@@ -33,9 +35,9 @@ pub fn request(rollout: &ObjectMeta) -> Request {
     }
 }
 
-/// The annotations that waive the step of `check`.
+/// The annotations that waive the step of `check`, or that waive or approve the run that it waits for.
 pub fn skip(check: &checks::CheckStatus, note: &str) -> BTreeMap<String, String> {
-    [(SKIP_ANNOTATION.into(), check.watch.id()), (NOTE_ANNOTATION.into(), note.into())].into()
+    [(SKIP_ANNOTATION.into(), check.waiver_id()), (NOTE_ANNOTATION.into(), note.into())].into()
 }
 
 /// The annotation that clears the failure of `check`, and no later one.
@@ -46,7 +48,7 @@ pub fn retry(check: &checks::CheckStatus) -> BTreeMap<String, String> {
 /// Warns of a waiver that names no step, such as `true`.
 pub(crate) fn impossible_waiver(rollout: &Value) -> Option<Finding> {
     let waiver = rollout["metadata"]["annotations"][SKIP_ANNOTATION].as_str()?;
-    let names_step = waiver.rsplit_once('/').is_some_and(|(_, step)| step.parse::<u32>().is_ok());
+    let names_step = waiver.split('/').skip(1).any(|step| step.parse::<u32>().is_ok());
     (!names_step).then(|| {
         let message = format!(
             "is {}, which skips nothing because it is not REVISION/STEP; use `sluice approve --skip-checks`",

@@ -1,12 +1,12 @@
 //! `status.check`, which StatefulsetRollout and Rollout share.
 
-use engine::analysis::{CheckResult, Number, Reason, Verdict};
+use engine::analysis::{CheckResult, Number, Reason, Verdict, When};
 use engine::checks::{self, State, Watch};
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Baseline, ReadyPod, RejectedTime, Routed};
+use super::{Baseline, ReadyPod, RejectedTime, Routed, Run};
 use crate::checks::CheckReport;
 use crate::narrow;
 use crate::schema;
@@ -98,6 +98,15 @@ pub struct CheckStatus {
     /// Identifies the RolloutCheck's spec, as of the latest look.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub spec_hash: Option<String>,
+    /// BeforeRelease, BeforeTraffic or AfterRelease, while at that place.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub when: Option<String>,
+    /// The Jobs, hooks and approvals that count.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub runs: Vec<Run>,
+    /// True if Jobs may have run unrecorded, as after a restore.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub in_doubt: Option<bool>,
 }
 
 /// A time without progress.
@@ -162,6 +171,7 @@ impl CheckStatus {
                 pod_revision: self.pod_revision.clone(),
                 stable_revision: self.stable_revision.clone(),
                 step: narrow(self.step),
+                when: self.when.as_deref().and_then(When::of).unwrap_or_default(),
                 since: self.since,
                 started_at: self.started_at,
                 reached_at: self.reached_at,
@@ -191,6 +201,8 @@ impl CheckStatus {
             rejected: self.rejected.iter().map(Into::into).collect(),
             ready_pods: self.ready_pods.iter().map(Into::into).collect(),
             spec_hash: self.spec_hash.clone(),
+            runs: self.runs.iter().map(Into::into).collect(),
+            in_doubt: self.in_doubt == Some(true),
             replacements: self.replacements.map_or(0, narrow),
         }
     }
@@ -261,6 +273,9 @@ impl From<&checks::CheckStatus> for CheckStatus {
             rejected: status.rejected.iter().map(Into::into).collect(),
             ready_pods: status.ready_pods.iter().map(Into::into).collect(),
             spec_hash: status.spec_hash.clone(),
+            when: (watch.when != When::DuringStep).then(|| watch.when.name().to_owned()),
+            runs: status.runs.iter().map(Into::into).collect(),
+            in_doubt: status.in_doubt.then_some(true),
             replacements: (status.replacements > 0).then_some(status.replacements.into()),
         }
     }

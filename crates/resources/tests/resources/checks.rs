@@ -1,6 +1,8 @@
 //! A RolloutCheck's validation and defaults, and the annotation that names it.
 
-use engine::analysis::{CheckResult, Number, OnNoData, Reason, Rule, Tolerance, Verdict, Worse};
+use engine::analysis::{
+    CheckResult, CheckSource, Number, OnNoData, Reason, Rule, Tolerance, Verdict, Worse,
+};
 use resources::checks::{CheckReport, RolloutCheckSpec, preset_names, validate};
 use resources::{Severity, parse, rollout};
 use serde_json::{Value, json};
@@ -55,9 +57,99 @@ fn a_sound_spec_has_no_findings_and_gets_its_defaults() {
 }
 
 #[test]
+fn hooks_jobs_approvals_and_datadog_get_their_defaults() {
+    let spec = "{checks: [
+        {name: go, approval: true},
+        {name: migrate, when: BeforeRelease, job: {cronJob: migrate}},
+        {name: calm, when: BeforeRelease, query: 'sum(incidents)', max: 0, onBreach: Hold, provider: thanos},
+        {name: smoke, when: BeforeTraffic, url: 'http://a', body: {v: $version, cmd: $HOME}, timeoutSeconds: 90,
+            headers: [{name: A, valueFrom: {secretKeyRef: {name: a, key: b}}}], expect: {field: 'a[0]', min: 1}},
+        {name: load, url: 'http://a', flaggerMetadata: {}},
+        {name: slow, datadog: {query: 'avg:a{$pods} by {k8s.pod}'}, podLabel: k8s.pod},
+        {name: errors, when: AfterRelease, datadog: {query: 'sum:a{*} by {v}', dividedBy: 'sum:b{*} by {v}', versionTag: v}}]}";
+    assert_eq!(findings(&manifest(spec)), [""; 0]);
+    let spec = typed(spec).to_engine().unwrap();
+    let places = spec.checks.iter().map(|it| format!("{} {}", it.when.name(), it.runs_once()));
+    assert_eq!(
+        Vec::from_iter(places).join(", "),
+        "BeforeRelease true, BeforeRelease true, BeforeRelease true, BeforeTraffic true, DuringStep false, \
+         DuringStep false, AfterRelease false"
+    );
+    let CheckSource::Hook(hook) = &spec.checks[4].source else { panic!("{spec:?}") };
+    assert_eq!((hook.method.as_str(), hook.timeout_seconds), ("POST", 15));
+    assert_eq!(spec.time_per_step().as_secs(), 600 + 60 + 120);
+}
+
+#[test]
+fn each_mistake_in_a_hook_a_job_or_a_datadog_query_is_told_once_at_its_field() {
+    let hook = |fields: &str| format!("url: 'http://a', {fields}");
+    for (fields, expect) in [
+        (hook("method: get"), r#"error: method: "get" is not one of GET"#),
+        (hook("method: GET, body: {}"), "error: body: cannot go with the method GET"),
+        (hook("body: {}, flaggerMetadata: {}"), "error: body: cannot go with `flaggerMetadata`"),
+        (hook("body: {a: $revison}"), r#"warning: body: has "$revison""#),
+        (hook("body: '{}'"), "warning: body: is sent as one JSON string"),
+        (
+            hook("headers: [{name: Host, value: b}]"),
+            "error: headers[0].name: is \"Host\", which only",
+        ),
+        (
+            hook("headers: [{name: 'a b', value: b}]"),
+            "error: headers[0].name: \"a b\" is no header",
+        ),
+        (
+            hook(r#"headers: [{name: a, value: "b\r\nc: d"}]"#),
+            "error: headers[0].value: has a line end",
+        ),
+        (hook("headers: [{name: a}]"), "error: headers[0]: needs either"),
+        (
+            hook("headers: [{name: Authorization, value: b}]"),
+            "warning: headers[0].value: is visible",
+        ),
+        (
+            hook("headers: [{name: a, valueFrom: {secretKeyRef: {name: ../b, key: c}}}]"),
+            "error: headers[0].valueFrom.secretKeyRef.name: is",
+        ),
+        (hook("expect: {field: '{$.a}', equals: 1}"), "error: expect.field: is"),
+        (hook("expect: {field: a}"), "error: expect: needs `equals`"),
+        (hook("expect: {field: a, min: 2, max: 1}"), "error: expect.min: is 2"),
+        (hook("timeoutSeconds: 16"), "error: timeoutSeconds: is 16"),
+        (hook("onBreach: Hold"), "error: onBreach: is only for a check that runs once"),
+        (hook("job: {cronJob: a}"), "error: job: cannot go with `url`"),
+        (hook("when: BeforeRelease, steps: [1]"), "error: steps: has no meaning"),
+        ("job: {cronJob: a}".into(), "warning: job: runs at every step"),
+        ("when: DuringStep, job: {cronJob: ../a}".into(), "error: job.cronJob: is"),
+        ("when: DuringStep, job: {cronJob: a}, max: 1".into(), "error: max: cannot go with `job`"),
+        ("approval: false".into(), "error: : needs a `preset`"),
+        ("when: BeforeTraffic, preset: cpu".into(), "error: when: is BeforeTraffic, where only"),
+        ("query: up, max: 1, method: GET".into(), "error: method: cannot go with `query`"),
+        (
+            "datadog: {query: 'avg:a{$pods}'}, max: 1".into(),
+            "error: datadog.query: is not grouped by pod_name",
+        ),
+        ("datadog: {query: 'avg:a{*}'}".into(), "error: datadog.query: has no $pods"),
+        (
+            "datadog: {query: 'sum:a{*} by {v}', versionTag: v}".into(),
+            "error: datadog.query: is a sum",
+        ),
+        (
+            "datadog: {query: 'avg:a{*}'}, max: 1, dividedBy: b".into(),
+            "error: dividedBy: cannot go with `datadog`",
+        ),
+    ] {
+        let (severity, rest) = expect.split_once(": ").unwrap();
+        let dot = if rest.starts_with(':') { "" } else { "." };
+        only(
+            &format!("{{checks: [{{name: a, {fields}}}]}}"),
+            &format!("{severity}: spec.checks[0]{dot}{rest}"),
+        );
+    }
+}
+
+#[test]
 fn each_mistake_in_a_check_is_told_once_at_its_field() {
     for (fields, expect) in [
-        ("", ": needs a `preset`, a `query` or a `url`"),
+        ("", ": needs a `preset`, a `query`, `datadog`, a `url`, a `job` or `approval`"),
         ("preset: errors", ".preset: \"errors\" is not one of cpu, memory"),
         ("preset: cpu, query: $pods", ".query: cannot go with `preset`"),
         ("preset: cpu, dividedBy: $pods", ".dividedBy: cannot go with `preset`"),
@@ -96,7 +188,7 @@ fn each_mistake_in_a_check_is_told_once_at_its_field() {
         ("url: 'http://a:99999/'", ".url: has a port above"),
         ("url: 'http://a/b c'", ".url: has a space"),
         ("url: 'http://a/$pods'", ".url: has $pods"),
-        ("url: 'http://a/$version'", ".url: has the unknown variable"),
+        ("url: 'http://a/$release'", ".url: has the unknown variable"),
     ] {
         only(
             &format!("{{checks: [{{name: a, {fields}}}]}}"),
@@ -150,6 +242,22 @@ fn what_is_probably_not_meant_is_a_warning() {
 }
 
 #[test]
+fn what_is_carried_over_from_flagger_is_a_warning() {
+    for (fields, expect) in [
+        ("provider: datadog, query: 'sum:a{*}', max: 1", "provider: is datadog, but `query`"),
+        ("provider: datadog, preset: cpu, max: 1", "provider: is datadog, but `preset`"),
+        ("datadog: {query: 'sum:a{service:{{ target }}}'}, max: 1", "datadog.query: has {{ … }}"),
+        ("query: 'a{b=\"{{args.name}}\"}', max: 1", "query: has {{ … }}"),
+        ("datadog: {query: 'sum:a{*} by {host}'}, max: 1", "datadog.query: is grouped"),
+        ("url: 'http://a', body: {v: '${version}'}", "body: has ${version}"),
+        ("url: 'http://a', body: {a: [{b: null}]}", "body: has a field that is null"),
+    ] {
+        let spec = format!("{{checks: [{{name: a, {fields}}}]}}");
+        only(&spec, &format!("warning: spec.checks[0].{expect}"));
+    }
+}
+
+#[test]
 fn an_annotation_that_cannot_work_is_a_warning() {
     let warnings = |metadata: Value| -> Vec<String> {
         let rollout = json!({"apiVersion": "rollouts.kruise.io/v1beta1", "kind": "Rollout", "metadata": metadata});
@@ -195,7 +303,8 @@ fn a_preset_is_a_sound_query_by_the_checks_label_and_the_specs_range() {
         spec.checks[0].preset = None;
         assert_eq!(spec.findings(), [], "{name}");
         let spec = spec.to_engine().unwrap();
-        let text = spec.checks[0].query().unwrap().text();
+        let query = spec.checks[0].query().unwrap();
+        let text = format!("{} {:?}", query.query, query.divided_by);
         assert_eq!(text.matches("by (").count(), text.matches("by (own").count(), "{text}");
         assert_eq!(
             spec.settling(&spec.checks[0]).as_secs(),

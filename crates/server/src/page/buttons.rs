@@ -58,6 +58,14 @@ impl ReleaseButtons for ReleaseView {
 
     fn verb_label(&self, verb: ReleaseVerb, request: &VerbRequest) -> String {
         match (verb, request.to_version.as_ref().or(self.from.as_ref())) {
+            (Promote, _)
+                if request.skip_checks
+                    && !request.pass_freeze
+                    && request.to_phase.is_none_or(|to| to == self.phase)
+                    && let Some(name) = super::checks::approval(self) =>
+            {
+                format!("Approve {name}")
+            }
             (Promote, _) if request.skip_checks => {
                 let to = request.to_phase.or(self.offer(verb).and_then(|it| it.skip_checks_to));
                 let on =

@@ -26,7 +26,7 @@ pub(super) struct CheckTable<'a> {
 
 pub(super) struct CheckLine<'a> {
     pub(super) row: &'a CheckRow,
-    /// The query, or the URL.
+    /// The query, the URL or the CronJob.
     pub(super) source: Option<String>,
     /// `None` before the first number.
     pub(super) chart: Option<Chart>,
@@ -69,10 +69,15 @@ impl CheckLine<'_> {
     }
 }
 
-fn source(CheckDefinition { query, divided_by, url, .. }: &CheckDefinition) -> Option<String> {
+fn source(
+    CheckDefinition { query, divided_by, url, cron_job, .. }: &CheckDefinition,
+) -> Option<String> {
     match (query, divided_by) {
         (Some(query), Some(denominator)) => Some(format!("({query}) / ({denominator})")),
-        _ => query.clone().or_else(|| url.clone()),
+        _ => query
+            .clone()
+            .or_else(|| url.clone())
+            .or_else(|| Some(format!("cronjob/{}", cron_job.as_ref()?))),
     }
 }
 
@@ -148,6 +153,16 @@ impl<'a> ReleaseChecks<'a> {
 pub(super) fn skip_url(release: &ReleaseView) -> Option<PageUrl> {
     release.offer(ReleaseVerb::Promote)?.skip_checks_to?;
     Some(release.verb_url(ReleaseVerb::Promote).with("skipChecks", "true"))
+}
+
+/// The name of the check, if an approval is all that waiving would get past.
+pub(super) fn approval(release: &ReleaseView) -> Option<&str> {
+    let checks = release.targets.iter().filter_map(|it| it.check.as_ref());
+    let mut names = checks
+        .filter(|it| it.verdict.holds())
+        .map(|it| it.run.as_ref().filter(|run| run.approval).map(|run| run.name.as_str()));
+    let first = names.next()??;
+    names.all(|it| it == Some(first)).then_some(first)
 }
 
 #[cfg(test)]

@@ -117,7 +117,10 @@ impl ConfirmScreen {
     /// The question that the note must answer, if one is needed.
     fn why(&self) -> Option<&'static str> {
         let skips = self.skips().then_some("Why skip a phase?");
-        let waives = "Why may it go on without its checks? This goes into the audit trail.";
+        let waives = match super::checks::approval(&self.release) {
+            Some(_) => "Why may it go on? This goes into the audit trail.",
+            None => "Why may it go on without its checks? This goes into the audit trail.",
+        };
         let skips = self.request.skip_checks.then_some(waives).or(skips);
         self.request
             .pass_freeze

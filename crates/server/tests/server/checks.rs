@@ -24,6 +24,7 @@ on_both_kinds!(
     a_good_version_needs_nobody_and_its_way_back_is_not_checked,
     a_failure_in_one_cluster_rolls_back_all,
     a_failure_holds_until_a_person_retries_or_skips,
+    an_approval_holds_the_first_pod_and_waives_nothing_else,
     a_way_back_that_the_operator_does_not_know_is_not_checked,
     a_failure_holds_no_rollback_that_drops_the_check,
 );
@@ -159,6 +160,28 @@ async fn a_failure_holds_until_a_person_retries_or_skips(kind: &str) {
     rig.releases.retire(&call(), "web", &RetireRequest::default()).await.unwrap();
     eventually("the removal", async || (!has_check(cluster).await).then_some(())).await;
     assert_eq!((cluster.pods_at("v2").await, annotation(cluster, kind).await), (4, Value::Null));
+}
+
+async fn an_approval_holds_the_first_pod_and_waives_nothing_else(kind: &str) {
+    let rig = Rig::start(&["a"]).await;
+    let cluster = rig.cluster("a");
+    rig.install(plain(kind, "v1", &["a"])).await;
+    set_errors(cluster, 9.0);
+    let launch = checked(kind, "v2", &["a"], "promote: Automatic,");
+    let id =
+        rig.launch(edited(launch, "checks: [", "checks: [{name: go, approval: true}, ")).await.id;
+    let waiting = rig.until(&id, |it| it.reason.label == "needs approval").await;
+    assert!(waiting.needs_you);
+    assert_eq!(cluster.pods_at("v2").await, 0);
+
+    let note = Some("go ahead".to_owned());
+    let approve =
+        VerbRequest { from_phase: Some(25), skip_checks: true, note, ..VerbRequest::default() };
+    rig.releases.verb(&call(), &id, Promote, &approve).await.unwrap();
+    let failed = rig.until_all(&id, CheckFailed).await;
+    assert_eq!((&*failed.reason.label, failed.targets[0].phase), ("check errors failed", 25));
+    assert_eq!(cluster.pods_at("v2").await, 1);
+    assert_eq!(audited(&rig, &id, "promote").await, ["oncall|approved go at 25% in a|go ahead"]);
 }
 
 #[tokio::test]

@@ -58,10 +58,8 @@ fn holder(kind: &str) -> (&'static str, &'static str) {
 async fn image_tag(rig: &Rig, cluster: &str, kind: &str) -> String {
     let (path, spec) = holder(kind);
     let object = rig.cluster(cluster).get(path).await;
-    let image =
-        resources::statefulset_rollout::pod_version(&object.pointer(spec).unwrap()["template"])
-            .image;
-    resources::statefulset_rollout::image_version(&image).to_owned()
+    let image = resources::version::pod_version(&object.pointer(spec).unwrap()["template"]).image;
+    resources::version::image_version(&image).to_owned()
 }
 
 async fn edit(rig: &Rig, kind: &str, spec: Value) {

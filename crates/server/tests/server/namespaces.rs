@@ -68,7 +68,7 @@ async fn tags(rig: &Rig, namespace: &str) -> String {
     let pods = pods["items"].as_array().unwrap().iter();
     let staying = pods.filter(|pod| pod["metadata"]["deletionTimestamp"].is_null());
     let mut tags: Vec<_> =
-        staying.map(|pod| resources::statefulset_rollout::pod_version(pod).version).collect();
+        staying.map(|pod| resources::version::pod_version(pod).version).collect();
     tags.sort();
     tags.join(" ")
 }

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use engine::analysis::{
-    Answer, Baseline, CheckSource, Number, Query, Rule, Spec, Tolerance, Variables, Worse,
+    Answer, Baseline, CheckSource, Number, Query, Rule, Spec, Tolerance, Worse,
 };
 use fakeservices::{Outage, Service, Services};
 use outbound::Client;
-use sources::{Cluster, History, Prometheus, Sources, latest_look, next_look_due};
+use sources::{History, Prometheus, Provider, Sources, latest_look, next_look_due};
 
 use crate::{START, ask, ask_about, ratio, spec, step, time};
 
@@ -37,7 +37,7 @@ impl Stage {
         let prometheus = Arc::new(Prometheus::new(Client::over(services.router()), url));
         Self {
             services,
-            sources: Sources { metrics: Some(prometheus), ..Sources::default() },
+            sources: Sources::of_prometheus(Provider { client: prometheus, cluster_label: None }),
             history: History::default(),
         }
     }
@@ -175,21 +175,22 @@ async fn a_cluster_without_a_name_holds_the_checks_that_need_one() {
     for (label, spec, is_held) in [
         (None, comparison("cpu{$pods}"), false),
         (None, ratio("cpu{$pods}", "rss{$pods,site='$cluster'}"), true),
-        (None, spec(CheckSource::Url("http://$cluster.invalid".into())), true),
+        (
+            None,
+            spec(CheckSource::Hook(engine::analysis::Hook::get("http://$cluster.invalid"))),
+            true,
+        ),
         (Some("site"), comparison("cpu{$pods}"), true),
         (Some("site"), query("sum(cpu)", Rule::Max(Number::ZERO)), false),
     ] {
         let mut stage = Stage::new();
-        stage.sources.cluster.label = label.map(str::to_owned);
+        stage
+            .sources
+            .providers
+            .values_mut()
+            .for_each(|it| it.cluster_label = label.map(str::to_owned));
         let (answer, _) = stage.look(&spec, 3, START).await;
         let held = matches!(&answer, Answer::NotConfigured(why) if why.contains("--cluster-name"));
         assert_eq!(held, is_held, "{spec:?}");
     }
-}
-
-#[test]
-fn the_flags_name_for_the_cluster_wins_over_the_annotations() {
-    let annotated = Variables { cluster: "eu", ..Variables::default() };
-    assert_eq!(Cluster::default().apply(annotated).cluster, "eu");
-    assert_eq!(Cluster { name: Some("us".into()), label: None }.apply(annotated).cluster, "us");
 }

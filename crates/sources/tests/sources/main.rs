@@ -1,7 +1,9 @@
 //! The crate against fakes, in virtual time, and against VictoriaMetrics.
 
+mod datadog;
+mod hooks;
 mod looks;
-mod provider;
+mod promql;
 mod ratios;
 mod requests;
 mod urls;
@@ -9,7 +11,7 @@ mod victoria;
 
 use std::collections::BTreeMap;
 
-use engine::analysis::{Answer, Check, CheckSource, OnNoData, Pod, Query, Spec, Step, Variables};
+use engine::analysis::{Answer, Check, CheckSource, Pod, Query, Spec, Step, Variables};
 use jiff::Timestamp;
 use sources::{History, Question, Sources};
 
@@ -22,8 +24,7 @@ fn time(seconds: i64) -> Timestamp {
 
 /// One check named `one`, and a look each minute.
 fn spec(source: CheckSource) -> Spec {
-    let check =
-        Check { name: "one".to_owned(), source, on_no_data: OnNoData::Hold, steps: Vec::new() };
+    let check = Check::new("one", source);
     Spec { checks: vec![check], ..Spec::default() }
 }
 
@@ -54,6 +55,14 @@ async fn ask_about(
     let variables =
         Variables { namespace: "shop", name: "web", revision: "r2", ..Variables::default() };
     let calls = BTreeMap::from([("one".to_owned(), vec![(time(START), true)])]);
-    let question = Question { spec, step, variables: &variables, at: time(at), calls: &calls };
+    let question = Question {
+        spec,
+        step,
+        variables: &variables,
+        at: time(at),
+        calls: &calls,
+        secrets: &BTreeMap::new(),
+        key: "k",
+    };
     sources.answers(question, history).await.remove(0)
 }

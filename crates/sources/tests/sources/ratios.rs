@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::Router;
 use engine::analysis::{Answer, Parts, Series, Spec};
 use outbound::Client;
-use sources::{History, Prometheus, Sources, render};
+use sources::{History, Prometheus, Provider, Sources, render};
 
 use crate::{START, ask, ratio, time};
 
@@ -18,7 +18,7 @@ async fn look(spec: &Spec, reply: fn(&str) -> Answer) -> Answer {
     let url = "http://prometheus.invalid".parse().expect("a URL");
     let prometheus = Arc::new(Prometheus::new(Client::over(router), url));
     ask(
-        &Sources { metrics: Some(prometheus), ..Sources::default() },
+        &Sources::of_prometheus(Provider { client: prometheus, cluster_label: None }),
         spec,
         3,
         START,

@@ -8,7 +8,7 @@ use http::StatusCode;
 use http::request::Parts;
 use jiff::SignedDuration;
 use outbound::{Client, Secret};
-use sources::{Credentials, MetricProvider, Prometheus, Range};
+use sources::{Credentials, Prometheus, Range};
 
 use crate::time;
 

@@ -7,10 +7,10 @@ use axum::Router;
 use axum::body::Body;
 use axum::extract::Path;
 use axum::routing::get;
-use engine::analysis::{Answer, CheckSource};
+use engine::analysis::{Answer, CheckSource, Hook};
 use http::StatusCode;
 use outbound::Client;
-use sources::{History, Sources, Urls};
+use sources::{History, Hooks, Sources};
 
 use crate::{START, ask, spec, time};
 
@@ -25,8 +25,8 @@ async fn call(url: &str) -> (Answer, u32) {
     };
     let client = Client::over(Router::new().route("/web/r2/{status}", get(answer)));
     let allowed = vec!["shop.invalid:80".parse().expect("a host")];
-    let sources = Sources { urls: Some(Urls::new(client, allowed)), ..Sources::default() };
-    let spec = spec(CheckSource::Url(url.to_owned()));
+    let sources = Sources { hooks: Some(Hooks::new(client, allowed)), ..Sources::default() };
+    let spec = spec(CheckSource::Hook(Hook::get(url)));
     let answer = ask(&sources, &spec, 3, START + 60, &mut History::default()).await;
     (answer, calls.load(Ordering::Relaxed))
 }

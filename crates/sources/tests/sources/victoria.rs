@@ -8,7 +8,7 @@ use std::time::Duration;
 use engine::analysis::{Answer, Reason, Step, judge};
 use http::Request;
 use outbound::{Client, ExtraRoots};
-use sources::{Cluster, History, Prometheus, Sources};
+use sources::{History, Prometheus, Provider, Sources};
 use tempfile::TempDir;
 
 use crate::{ask_about, ratio, step, time};
@@ -51,8 +51,9 @@ impl Server {
 
     fn sources(&self, cluster: &str) -> Sources {
         let prometheus = Prometheus::new(self.client.clone(), self.url.parse().expect("a URL"));
-        let cluster = Cluster { name: Some(cluster.to_owned()), label: Some("site".to_owned()) };
-        Sources { metrics: Some(Arc::new(prometheus)), urls: None, cluster }
+        let provider =
+            Provider { client: Arc::new(prometheus), cluster_label: Some("site".to_owned()) };
+        Sources { cluster: Some(cluster.to_owned()), ..Sources::of_prometheus(provider) }
     }
 }
 

@@ -15,7 +15,7 @@ use view::state::RolloutState;
 use view::workload::is_marked;
 
 use super::rollback::{in_batches, moves, no_stable, no_workload};
-use super::{Edit, rejection, traffic};
+use super::{Edit, checks, rejection, traffic};
 use crate::diagnosis::delete_unready;
 use crate::facts::StatefulsetRolloutFacts;
 use crate::facts::any::unsupported;
@@ -35,10 +35,10 @@ pub(super) async fn decide(
     operator_down: bool,
 ) -> Result<(Edit, bool), VerbError> {
     let raw = found.raw.clone();
-    match found.front {
+    let (mut edit, only_routes) = match found.front {
         Front::StatefulsetRollout => {
             let facts = StatefulsetRolloutFacts::fetch(session, raw).await?;
-            Ok((of_statefulset_rollout(found, &facts)?, false))
+            (of_statefulset_rollout(found, &facts)?, false)
         }
         Front::Rollout => {
             let facts = RolloutFacts::fetch(session, raw).await?;
@@ -48,10 +48,15 @@ pub(super) async fn decide(
                 false => of_rollout(found, &facts, operator_down)?,
             };
             prepare(session, found, &facts, operator_down).await?;
-            Ok((edit, only_routes))
+            (edit, only_routes)
         }
-        Front::BatchRelease | Front::TrafficRouting => unsupported(found),
+        Front::BatchRelease | Front::TrafficRouting => return unsupported(found),
+    };
+    // No abort fails over a status that cannot be read.
+    if let Ok(Some(check)) = checks::current(found) {
+        edit.message += &checks::running_job(found, &check);
     }
+    Ok((edit, only_routes))
 }
 
 /// A pin that outlasts its workload would keep all requests from one that is created again.

@@ -26,9 +26,22 @@ pub(super) fn decide(
 ) -> Result<Edit, VerbError> {
     let forward = check.filter(|it| step.is_none_or(|to| to > i64::from(it.status.watch.step)));
     checks::refuse_failed(found, forward)?;
+    if let Some(edit) = checks::approve(found, check).filter(|_| step.is_none()) {
+        return Ok(edit);
+    }
     match found.front {
         Front::Rollout => steps(found, step, forward.is_some_and(CheckView::holds_step)),
         Front::BatchRelease | Front::TrafficRouting => batches(found, step),
+        Front::StatefulsetRollout
+            if let Some(run) = check.and_then(|it| it.status.awaited_run()) =>
+        {
+            let message = format!(
+                "waits for its check {}, not for an approval. For the ways out:\n  {}",
+                run.name(),
+                found.command("get")
+            );
+            found.refuse(RefusalReason::WrongState, &message)
+        }
         Front::StatefulsetRollout => found.refuse(
             RefusalReason::Unsupported,
             &format!(

@@ -1,5 +1,6 @@
 //! What the verbs do about a step's checks: waive them, retry them, or refuse to pass over their failure.
 
+use engine::checks::JobState;
 use engine::quantity::Percent;
 use objects::Front;
 use objects::cached::event::one_line;
@@ -35,8 +36,11 @@ pub(super) fn refuse_failed(
     check: Option<&CheckView>,
 ) -> Result<(), VerbError> {
     let Some(check) = check.filter(|it| it.has_failed()) else { return Ok(()) };
+    let again = check
+        .failed_run()
+        .map_or("watch the step again".to_owned(), |it| format!("run {it} again"));
     let message = format!(
-        "has failed its checks at {}: {}\nTo roll it back:\n  {}\nTo watch the step again:\n  {}\nTo go \
+        "has failed its checks at {}: {}\nTo roll it back:\n  {}\nTo {again}:\n  {}\nTo go \
          on although they failed:\n  {}",
         check.step(found.front),
         one_line(&check.status.summary()),
@@ -73,7 +77,10 @@ pub(super) fn skip(
         // It names its step, so it waives no later one and needs no resourceVersion. With one it would
         // conflict with the approval, and the next attempt could find the next step.
         let waiver = patch::annotate(found, &resources::step_check::skip(status, note));
-        Edit::by(waiver, format!("goes on without the checks of {step}"))
+        let what = status
+            .waivable_run()
+            .map_or(format!("the checks of {step}"), |it| it.name().to_owned());
+        Edit::by(waiver, format!("goes on without {what}"))
     } else {
         Edit::none(format!(
             "has nothing to waive: the checks of {step} are {}",
@@ -86,11 +93,38 @@ pub(super) fn skip(
         let subject = if to_step.is_some() || to_percent.is_some() { "it " } else { "" };
         edit.message = format!("{}; {subject}{}", edit.message, approval.message);
     }
+    edit.message += &running_job(found, &check);
     Ok(edit)
 }
 
-/// Clears a failure that waits for a person.
+/// What to add to a message if a Job runs that the release will no longer wait for.
+pub(super) fn running_job(found: &FoundRollout, check: &CheckView) -> String {
+    let job = check.status.awaited_run().and_then(|run| run.job.as_ref());
+    let name = job.filter(|it| it.state == JobState::Started).map(|it| &it.name);
+    let words = |name| {
+        format!(
+            "\nJob {name} goes on running. To stop it:\n  kubectl delete job {name} -n {}",
+            found.namespace
+        )
+    };
+    name.map(words).unwrap_or_default()
+}
+
+/// Approves the check that waits for a person, if one does.
+pub(super) fn approve(found: &FoundRollout, check: Option<&CheckView>) -> Option<Edit> {
+    let status = &check?.status;
+    let approval = status.awaited_approval()?;
+    let message =
+        format!("is approved {}, as its check {} asks", approval.when.words(), approval.name());
+    // It names its run, so it approves no later one.
+    Some(Edit::by(patch::annotate(found, &resources::step_check::skip(status, "")), message))
+}
+
+/// Clears a failure that waits for a person, or runs a Job again.
 pub(super) fn retry(found: &FoundRollout, check: &CheckView) -> Edit {
-    let message = format!("watches {} again, for a whole duration", check.step(found.front));
+    let message = match check.failed_run() {
+        Some(name) => format!("runs {name} again"),
+        None => format!("watches {} again, for a whole duration", check.step(found.front)),
+    };
     Edit::by(patch::annotate(found, &resources::step_check::retry(&check.status)), message)
 }

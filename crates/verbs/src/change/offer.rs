@@ -9,8 +9,7 @@ use engine::reason::Reason;
 use engine::remedy::Remedy;
 use objects::Front;
 use resources::progress::{RolloutProgress, StatefulsetRolloutProgress};
-use view::check::CheckView;
-use view::state::kept_after_rollback;
+use view::state::{RolloutState, kept_after_rollback};
 use view::warning::Warning;
 use view::{Activity, RolloutAction, Summary, rejected};
 
@@ -139,7 +138,9 @@ fn propose(
         (RolloutAction::Rollback, summary) => {
             return roll_back(seen, &summary.version, operator_down);
         }
-        (RolloutAction::Approve, it) if has_percent => {
+        (RolloutAction::Approve, it)
+            if has_percent && !matches!(it.state, RolloutState::CheckApproval(..)) =>
+        {
             // Old Pods that are down may be why the new version is wanted.
             let has_arrived = it.current && it.phase == Phase::Done && !it.has_broken_pods;
             let waits = has_arrived && it.blocked.is_none() && it.is_partial;
@@ -159,7 +160,10 @@ fn propose(
         (RolloutAction::Approve, _) => {
             after = "approved".to_owned();
             let edit = approve::decide(found, None, check)?;
-            Edit { message: format!("goes on. {}", capitalised(&edit.message)), ..edit }
+            match summary.state {
+                RolloutState::CheckApproval(..) => edit,
+                _ => Edit { message: format!("goes on. {}", capitalised(&edit.message)), ..edit },
+            }
         }
         (RolloutAction::Pause, summary) if !is_under_way(summary) => {
             return refuse("has nothing in progress to pause");
@@ -171,15 +175,18 @@ fn propose(
         (RolloutAction::Resume, _) => {
             reworded(resume::decide(found)?, "goes on from where it is paused")
         }
-        (RolloutAction::SkipChecks, _) if !check.is_some_and(CheckView::holds_step) => {
+        (RolloutAction::SkipChecks, _)
+            if !check
+                .is_some_and(|it| it.holds_step() && it.status.awaited_approval().is_none()) =>
+        {
             return refuse("does not wait for any check");
         }
         (RolloutAction::SkipChecks, _) => {
             after = "checks skipped".to_owned();
             checks::skip(found, press.note, None, None)?
         }
-        (RolloutAction::Retry, summary) if check.is_some_and(|it| it.status.has_failed()) => {
-            let Some(failed) = check.filter(|it| it.has_failed() && summary.current) else {
+        (RolloutAction::Retry, summary) if check.is_some_and(|it| it.status.can_be_retried()) => {
+            let Some(failed) = check.filter(|it| it.unseen.is_none() && summary.current) else {
                 return refuse("has a change that the operator has not seen yet");
             };
             checks::retry(found, failed)

@@ -43,7 +43,7 @@ fn is_new(history: &ReleaseHistory, current: Option<&Revision>) -> bool {
 
 /// A template that has no revision yet goes by its version.
 fn aborted(workload: &WorkloadFacts, revision: Option<&str>, template: &Value) -> Rejection {
-    let version = resources::statefulset_rollout::pod_version(template).version;
+    let version = resources::version::pod_version(template).version;
     Rejection::new(revision.unwrap_or(&version), ABORTED, workload.read_at)
 }
 

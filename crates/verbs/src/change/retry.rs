@@ -43,16 +43,19 @@ pub(super) fn decide(
     }
     let get = found.command("get");
     let check = checks::current(found)?;
-    if let Some(failed) = check.as_ref().filter(|it| it.status.has_failed()) {
+    if let Some(failed) = check.as_ref().filter(|it| it.status.can_be_retried()) {
         return Ok(checks::retry(found, failed));
     }
+    let awaits_run = check
+        .as_ref()
+        .is_some_and(|it| it.status.wanted().is_some() && it.status.awaited_run().is_some());
     match found.front {
-        Front::StatefulsetRollout => {
+        Front::StatefulsetRollout if !awaits_run => {
             let identity = identity(seed);
             let message = format!("starts again with rolloutIdentity {identity}");
             Ok(spec(found, &json!({"rolloutIdentity": identity}), message))
         }
-        Front::Rollout if check.is_some() => found.refuse(RefusalReason::WrongState, &format!(
+        Front::Rollout | Front::StatefulsetRollout if check.is_some() => found.refuse(RefusalReason::WrongState, &format!(
             "has no failed check, so there is nothing to retry: it keeps looking by itself. To see why it \
              waits, and the ways out:\n  {get}"
         )),
@@ -60,7 +63,7 @@ pub(super) fn decide(
             "never gives up, so there is nothing to retry: it continues when its Pods are ready. To \
              see why it waits, and the ways out:\n  {get}"
         )),
-        Front::BatchRelease | Front::TrafficRouting => found.refuse(RefusalReason::Unsupported, &format!(
+        Front::StatefulsetRollout | Front::BatchRelease | Front::TrafficRouting => found.refuse(RefusalReason::Unsupported, &format!(
             "never gives up, so there is nothing to retry. To see why it waits:\n  {get}"
         )),
     }

@@ -3,7 +3,7 @@
 use engine::history::{NoUndo, ReleaseHistory};
 use engine::rejection::Rejection;
 use objects::Front;
-use resources::statefulset_rollout::{PodVersion, pod_version};
+use resources::version::{PodVersion, pod_version};
 use serde::Serialize;
 use view::state::RolloutState;
 

@@ -167,12 +167,18 @@ impl<'a> NextSteps<'a> {
     pub(super) fn checks(&mut self, check: Option<&CheckView>) {
         use analysis::Reason::{BadQuery, NoData, NotConfigured};
         let Some(check) = check.filter(|it| it.holds_step() && it.unseen.is_none()) else { return };
+        if let Some(approval) = check.status.awaited_approval() {
+            return self.advance(&format!("approve {}", approval.when.words()), "approve");
+        }
+        let again = check.failed_run().map(|name| format!("run {name} again"));
         let why = match check.status.verdict {
             Verdict::Failed => {
-                self.advance("watch the step again, if the version is not to blame", "retry");
+                let again = again.as_deref().unwrap_or("watch the step again");
+                self.advance(&format!("{again}, if the version is not to blame"), "retry");
                 "go on although the checks failed"
             }
             Verdict::Inconclusive => {
+                again.iter().for_each(|again| self.advance(again, "retry"));
                 let object = format!("rolloutcheck/{}", check.status.watch.name);
                 match check.status.worst().map(|it| it.reason) {
                     Some(BadQuery) => self.kubectl("correct the query", &["edit", &object]),

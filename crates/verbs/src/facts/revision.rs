@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use objects::kind::RevisionSource;
 use objects::{Kind, rollback};
 use resources::rollout::names::{CONTROLLER_REVISION_HASH, POD_TEMPLATE_HASH};
-use resources::statefulset_rollout::pod_version;
+use resources::version::pod_version;
 use serde_json::Value;
 
 /// Annotation of a ReplicaSet: the number of its revision.

@@ -3,6 +3,8 @@
 mod rollout;
 mod statefulset_rollout;
 
+use engine::analysis::When;
+use engine::checks::CheckStatus;
 use jiff::Timestamp;
 
 use crate::blocked::Blocked;
@@ -28,8 +30,10 @@ pub enum RolloutState {
     Beginning,
     /// Pods of this step are updated.
     Updating(i64),
-    /// The Pods of this step are there, and its checks have not passed.
+    /// This step waits for its checks.
     Checking(i64, AfterChecks),
+    /// A check at this place of this step waits for an approval.
+    CheckApproval(i64, When),
     /// The checks of this step have failed.
     CheckFailed(i64),
     /// This step waits for an approval.
@@ -65,9 +69,30 @@ pub enum AfterChecks {
     Approved,
     /// A jump to this step was asked for.
     Jump(i64),
+    /// The release's first Pod.
+    FirstPod,
+    /// The step's share of the traffic.
+    Traffic,
+    /// The end of the release.
+    End,
 }
 
 impl RolloutState {
+    /// The state of a release that waits for a person's word, or for checks outside a step's own time.
+    fn of_checks(check: Option<&CheckStatus>, step: i64) -> Option<Self> {
+        let check = check.filter(|it| it.holds_step())?;
+        if let Some(approval) = check.awaited_approval() {
+            return Some(Self::CheckApproval(step, approval.when));
+        }
+        let after = match check.watch.when {
+            When::BeforeRelease => AfterChecks::FirstPod,
+            When::BeforeTraffic if check.awaited_run().is_some() => AfterChecks::Traffic,
+            When::BeforeTraffic | When::DuringStep => return None,
+            When::AfterRelease => AfterChecks::End,
+        };
+        Some(Self::Checking(step, after))
+    }
+
     /// Whether the operator has stopped until a person decides.
     pub fn has_failed(&self) -> bool {
         matches!(self, Self::Failed | Self::CheckFailed(_) | Self::RolledBack | Self::Rejected)
@@ -81,6 +106,7 @@ impl RolloutState {
                 | Self::Beginning
                 | Self::Updating(_)
                 | Self::Checking(..)
+                | Self::CheckApproval(..)
                 | Self::CheckFailed(_)
                 | Self::Approval(_)
                 | Self::TimedPause(..)
@@ -108,9 +134,13 @@ impl RolloutState {
                     AfterChecks::Approval => ", then an approval".to_owned(),
                     AfterChecks::Approved => ", which is approved".to_owned(),
                     AfterChecks::Jump(to) => format!(", before it goes to step {to}"),
+                    AfterChecks::Traffic => ", before it gets its traffic".to_owned(),
+                    AfterChecks::FirstPod => return "the checks before its first Pod".to_owned(),
+                    AfterChecks::End => return "the checks after its last step".to_owned(),
                 };
                 format!("the checks of step {step}{then}")
             }
+            Self::CheckApproval(_, when) => format!("an approval {}", when.words()),
             Self::CheckFailed(step) => format!("a decision: step {step} has failed its checks"),
             Self::Approval(step) => format!("an approval of step {step}"),
             Self::TimedPause(step, None) => {
@@ -137,7 +167,7 @@ impl RolloutState {
     /// rollout as command arguments.
     pub fn remedy(&self, name: &str) -> Option<String> {
         match self {
-            Self::Approval(_) | Self::TimedPause(..) => Some(format!("sluice approve {name}")),
+            Self::Approval(_) | Self::CheckApproval(..) | Self::TimedPause(..) => Some(format!("sluice approve {name}")),
             Self::Paused(_) => Some(format!("sluice resume {name}")),
             Self::Unseen | Self::Held => {
                 Some("is `sluice operator` running, and does it serve this namespace?".to_owned())

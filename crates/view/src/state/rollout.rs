@@ -82,10 +82,13 @@ fn progressing(status: &RolloutProgress, paused: bool, pause: Option<StepPause>)
     }
 
     let is_checking = status.check.as_ref().is_some_and(|it| it.holds_step());
+    if status.check.as_ref().is_some_and(|it| it.has_failed()) {
+        return RolloutState::CheckFailed(step);
+    }
+    if let Some(state) = RolloutState::of_checks(status.check.as_ref(), step) {
+        return state;
+    }
     match status.step_state() {
-        _ if status.check.as_ref().is_some_and(|it| it.has_failed()) => {
-            RolloutState::CheckFailed(step)
-        }
         Some(
             state @ (StepState::StepMetricsAnalysis | StepState::StepPaused | StepState::StepReady),
         ) if is_checking => {

@@ -34,6 +34,7 @@ impl RolloutState {
             _ if goes_back || status.rejected.as_ref().is_some_and(|it| it.held) => {
                 Self::RollingBack
             }
+            _ if let Some(state) = Self::of_checks(check, percent) => state,
             _ if check.is_some_and(|it| it.holds_step() && it.watch.reached_at.is_some()) => {
                 Self::Checking(percent, AfterChecks::Pause)
             }

@@ -55,7 +55,7 @@ impl Summary {
             }
             RolloutState::Blocked(_) | RolloutState::NoWorkload => Activity::Stuck,
             RolloutState::Healthy | RolloutState::Disabled => Activity::Idle,
-            RolloutState::Approval(_) => Activity::Approval,
+            RolloutState::Approval(_) | RolloutState::CheckApproval(..) => Activity::Approval,
             RolloutState::Paused(_) => Activity::Paused,
             _ => Activity::Moving,
         }

@@ -7,7 +7,7 @@ use objects::workload::min_ready_surge;
 use objects::{Front, Kind};
 use resources::progress::{BatchReleaseProgress, RolloutProgress, Share};
 use resources::rollout::Rollout;
-use resources::statefulset_rollout::pod_version;
+use resources::version::pod_version;
 use serde_json::Value;
 
 use super::{StatusName, Summary};

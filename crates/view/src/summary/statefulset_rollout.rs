@@ -4,7 +4,8 @@ use engine::front::statefulset_rollout::{ConditionKind, Phase};
 use engine::world::PodState;
 use objects::Front;
 use resources::progress::{Reported, StatefulsetRolloutProgress};
-use resources::statefulset_rollout::{StatefulsetRollout, pod_version};
+use resources::statefulset_rollout::StatefulsetRollout;
+use resources::version::pod_version;
 
 use super::{StatusName, Summary};
 use crate::activity::Activity;
@@ -87,6 +88,7 @@ impl Summary {
             _ if self.check.as_ref().is_some_and(|it| it.status.has_failed()) => {
                 StepProgress::CheckFailed
             }
+            (_, RolloutState::CheckApproval(..)) => StepProgress::Checking,
             (Activity::Approval, _) => StepProgress::Approval,
             (Activity::Paused, _) => StepProgress::Paused,
             (Activity::Unready | Activity::Idle, _) => StepProgress::Done,

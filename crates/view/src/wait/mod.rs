@@ -14,6 +14,7 @@ use resources::statefulset_rollout::StatefulsetRollout;
 use crate::Summary;
 use crate::blocked::Blocked;
 use crate::check::CheckView;
+use crate::state::RolloutState;
 
 /// A state to wait for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -120,6 +121,9 @@ pub fn check_goals(rollout: &StatefulsetRollout, goals: &[Goal]) -> WaitState {
         all.blocked.as_ref().filter(|it| it.known_reason() == Some(Reason::PodsRestarting));
     if let Some(blocked) = crashing.filter(|_| all.phase == Phase::Done) {
         return WaitState::Blocked { message: blocked.to_string(), lasting: false };
+    }
+    if matches!(all.state, RolloutState::CheckApproval(..)) && goals.contains(&Goal::Paused) {
+        return WaitState::Reached(format!("it waits for {}", all.state.waits_for()));
     }
     // Pods may crash until their peers are up, so the deadline decides.
     let may_recover = crashing.is_some() && all.phase != Phase::Paused;

@@ -128,7 +128,7 @@ fn reached(
         Goal::Done => false,
         Goal::Paused => match all.state {
             RolloutState::Approval(step) => has_share(rollout, all, step, unready),
-            _ => matches!(all.state, RolloutState::Paused(_)),
+            _ => matches!(all.state, RolloutState::Paused(_) | RolloutState::CheckApproval(..)),
         },
         Goal::Percent(percent) => {
             let ready = u32::try_from(all.updated_ready_replicas + excused(all)).unwrap_or(0);
@@ -142,7 +142,8 @@ fn reached(
                 state,
                 Some(StepState::StepPaused | StepState::StepReady | StepState::Completed)
             );
-            let is_checking = matches!(all.state, RolloutState::Checking(..));
+            let is_checking = matches!(all.state, RolloutState::Checking(..))
+                && all.check.as_ref().is_none_or(|it| !it.status.holds_traffic());
             let is_there = all.step > step || (all.step == step && (ready || is_checking));
             (all.state.is_in_progress() && is_there && has_share(rollout, all, step, unready))
                 || all.state == RolloutState::Ending

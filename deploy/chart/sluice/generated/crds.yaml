@@ -737,9 +737,7 @@ items:
                     type: object
                   type: array
                 check:
-                  description: >-
-                    The verdict on the current or last step, if the annotation sluice.dev/check
-                    names a RolloutCheck.
+                  description: The verdict on the current or last step, if it has checks.
                   nullable: true
                   properties:
                     answeredSince:
@@ -772,7 +770,6 @@ items:
                     checks:
                       description: Each check, in the RolloutCheck's order.
                       items:
-                        description: One check.
                         properties:
                           limit:
                             description: The value beyond which the updated Pods are bad, if it is known.
@@ -790,15 +787,12 @@ items:
                                   type: string
                                 limit:
                                   description: The limit.
-                                  format: double
                                   type: number
                                 stable:
                                   description: The stable Pods' value.
-                                  format: double
                                   type: number
                                 updated:
                                   description: The updated Pods' value.
-                                  format: double
                                   type: number
                                 verdict:
                                   description: The check's verdict.
@@ -837,7 +831,6 @@ items:
                       type: array
                     durationSeconds:
                       description: The RolloutCheck's duration, as of the latest look.
-                      format: int64
                       type: integer
                     earliestPassAt:
                       description: The first look that can pass.
@@ -849,9 +842,11 @@ items:
                       format: date-time
                       nullable: true
                       type: string
+                    inDoubt:
+                      description: True if Jobs may have run unrecorded, as after a restore.
+                      type: boolean
                     inconclusiveLooks:
                       description: How many looks in a row were inconclusive or missed.
-                      format: int64
                       type: integer
                     inheritedSkip:
                       description: >-
@@ -872,7 +867,6 @@ items:
                     readyPods:
                       description: Up to 50 updated Pods that have been ready.
                       items:
-                        description: An updated Pod that has been ready.
                         properties:
                           at:
                             description: When it first was.
@@ -886,7 +880,6 @@ items:
                     rejected:
                       description: When Pods of rejected versions ran. No history has these times.
                       items:
-                        description: A time in which Pods of a rejected version ran.
                         properties:
                           from:
                             description: Absent if it is not known.
@@ -902,7 +895,6 @@ items:
                       type: array
                     replacements:
                       description: How often this step has lost the Pods that it had watched longest.
-                      format: int64
                       type: integer
                     retriedAt:
                       description: When a failure of this revision was last cleared.
@@ -912,6 +904,57 @@ items:
                     revision:
                       description: The revision that is released.
                       type: string
+                    runs:
+                      description: The Jobs, hooks and approvals that count.
+                      items:
+                        properties:
+                          job:
+                            description: Only for a Job.
+                            properties:
+                              name:
+                                description: Set once it exists.
+                                type: string
+                              state:
+                                description: Announced, Created, Started, Finished, Released or Cancelled.
+                                type: string
+                              uid:
+                                description: No other Job is started.
+                                type: string
+                            type: object
+                          message:
+                            description: The same for people.
+                            type: string
+                          name:
+                            description: The check's name.
+                            type: string
+                          obsolete:
+                            description: Kept only until its Job ends.
+                            type: boolean
+                          reason:
+                            description: Why, as a code.
+                            type: string
+                          since:
+                            description: When it began.
+                            format: date-time
+                            type: string
+                          step:
+                            description: Its step.
+                            type: integer
+                          verdict:
+                            description: Failed, Inconclusive, Watching, Passed or Skipped.
+                            type: string
+                          waiver:
+                            description: Set if a person has waived it.
+                            properties:
+                              note:
+                                description: Why, in the user's words.
+                                type: string
+                            type: object
+                          when:
+                            description: Its place in the release.
+                            type: string
+                        type: object
+                      type: array
                     since:
                       description: "When this attempt began: with the step, a retry, or the end of a pause."
                       format: date-time
@@ -927,11 +970,9 @@ items:
                       properties:
                         progress:
                           description: A count of Pods that rises with progress.
-                          format: int64
                           type: integer
                         seconds:
                           description: How long it was.
-                          format: int64
                           type: integer
                       type: object
                     startedAt:
@@ -943,7 +984,6 @@ items:
                       type: string
                     step:
                       description: The step's index from 1, or its percent.
-                      format: int64
                       type: integer
                     takenAt:
                       description: When the latest look was judged.
@@ -960,7 +1000,6 @@ items:
                           type: string
                         percent:
                           description: "For Weighted: the updated Pods' share."
-                          format: int64
                           type: integer
                         routing:
                           description: Even, Weighted or Matched.
@@ -981,6 +1020,9 @@ items:
                           description: Why, in the user's words.
                           type: string
                       type: object
+                    when:
+                      description: BeforeRelease, BeforeTraffic or AfterRelease, while at that place.
+                      type: string
                   type: object
                 conditions:
                   description: >-
@@ -1175,9 +1217,7 @@ items:
                         format: int32
                         type: integer
                       event:
-                        description: >-
-                          Name of the Event. It is fixed in advance, so sending the notice twice makes
-                          one Event.
+                        description: The Event's name, fixed in advance so that a repeat makes no second one.
                         type: string
                       note:
                         description: The Event's note.
@@ -1194,6 +1234,47 @@ items:
                         type: boolean
                     type: object
                   type: array
+                notifications:
+                  description: The messages to the operator's --notify-url.
+                  nullable: true
+                  properties:
+                    fromVersion:
+                      description: The old version.
+                      type: string
+                    pending:
+                      description: Undelivered, oldest first.
+                      items:
+                        properties:
+                          body:
+                            description: The JSON that each try sends.
+                            type: string
+                          event:
+                            description: What has happened.
+                            type: string
+                          id:
+                            description: Its idempotency key.
+                            type: string
+                        type: object
+                      type: array
+                    problem:
+                      description: Why the oldest is not.
+                      type: string
+                    release:
+                      description: The last message's release.
+                      type: string
+                    result:
+                      description: Its event, if that ended the release.
+                      type: string
+                    sequence:
+                      description: Counts the messages.
+                      type: integer
+                    situation:
+                      description: What that message said.
+                      type: string
+                    toVersion:
+                      description: The new version.
+                      type: string
+                  type: object
                 observedGeneration:
                   description: The generation that this status describes.
                   format: int64
@@ -1323,7 +1404,6 @@ items:
                         What a restarted operator needs to finish earlier messages and, last in the
                         list, this one.
                       items:
-                        description: One message and its thread.
                         properties:
                           alerts:
                             description: The states that people were alerted to.
@@ -1343,7 +1423,6 @@ items:
                             type: string
                           number:
                             description: Counts the resource's messages.
-                            format: int64
                             type: integer
                           pages:
                             description: IDs of the pages in its thread.
@@ -1776,7 +1855,6 @@ items:
                       type: string
                     observedWorkloadGeneration:
                       description: Generation of the workload whose revision is released.
-                      format: int64
                       type: integer
                     podTemplateHash:
                       description: The label value that identifies Pods of the new revision.
@@ -1842,7 +1920,6 @@ items:
                       type: string
                     observedWorkloadGeneration:
                       description: Generation of the workload whose revision is released.
-                      format: int64
                       type: integer
                     podTemplateHash:
                       description: The label value that identifies Pods of the new revision.
@@ -1863,9 +1940,7 @@ items:
                   - podTemplateHash
                   type: object
                 check:
-                  description: >-
-                    The verdict on the current or last step, if the annotation sluice.dev/check
-                    names a RolloutCheck.
+                  description: The verdict on the current or last step, if it has checks.
                   properties:
                     answeredSince:
                       description: The first of the looks that were answered without a break.
@@ -1897,7 +1972,6 @@ items:
                     checks:
                       description: Each check, in the RolloutCheck's order.
                       items:
-                        description: One check.
                         properties:
                           limit:
                             description: The value beyond which the updated Pods are bad, if it is known.
@@ -1915,15 +1989,12 @@ items:
                                   type: string
                                 limit:
                                   description: The limit.
-                                  format: double
                                   type: number
                                 stable:
                                   description: The stable Pods' value.
-                                  format: double
                                   type: number
                                 updated:
                                   description: The updated Pods' value.
-                                  format: double
                                   type: number
                                 verdict:
                                   description: The check's verdict.
@@ -1962,7 +2033,6 @@ items:
                       type: array
                     durationSeconds:
                       description: The RolloutCheck's duration, as of the latest look.
-                      format: int64
                       type: integer
                     earliestPassAt:
                       description: The first look that can pass.
@@ -1974,9 +2044,11 @@ items:
                       format: date-time
                       nullable: true
                       type: string
+                    inDoubt:
+                      description: True if Jobs may have run unrecorded, as after a restore.
+                      type: boolean
                     inconclusiveLooks:
                       description: How many looks in a row were inconclusive or missed.
-                      format: int64
                       type: integer
                     inheritedSkip:
                       description: >-
@@ -1997,7 +2069,6 @@ items:
                     readyPods:
                       description: Up to 50 updated Pods that have been ready.
                       items:
-                        description: An updated Pod that has been ready.
                         properties:
                           at:
                             description: When it first was.
@@ -2011,7 +2082,6 @@ items:
                     rejected:
                       description: When Pods of rejected versions ran. No history has these times.
                       items:
-                        description: A time in which Pods of a rejected version ran.
                         properties:
                           from:
                             description: Absent if it is not known.
@@ -2027,7 +2097,6 @@ items:
                       type: array
                     replacements:
                       description: How often this step has lost the Pods that it had watched longest.
-                      format: int64
                       type: integer
                     retriedAt:
                       description: When a failure of this revision was last cleared.
@@ -2037,6 +2106,57 @@ items:
                     revision:
                       description: The revision that is released.
                       type: string
+                    runs:
+                      description: The Jobs, hooks and approvals that count.
+                      items:
+                        properties:
+                          job:
+                            description: Only for a Job.
+                            properties:
+                              name:
+                                description: Set once it exists.
+                                type: string
+                              state:
+                                description: Announced, Created, Started, Finished, Released or Cancelled.
+                                type: string
+                              uid:
+                                description: No other Job is started.
+                                type: string
+                            type: object
+                          message:
+                            description: The same for people.
+                            type: string
+                          name:
+                            description: The check's name.
+                            type: string
+                          obsolete:
+                            description: Kept only until its Job ends.
+                            type: boolean
+                          reason:
+                            description: Why, as a code.
+                            type: string
+                          since:
+                            description: When it began.
+                            format: date-time
+                            type: string
+                          step:
+                            description: Its step.
+                            type: integer
+                          verdict:
+                            description: Failed, Inconclusive, Watching, Passed or Skipped.
+                            type: string
+                          waiver:
+                            description: Set if a person has waived it.
+                            properties:
+                              note:
+                                description: Why, in the user's words.
+                                type: string
+                            type: object
+                          when:
+                            description: Its place in the release.
+                            type: string
+                        type: object
+                      type: array
                     since:
                       description: "When this attempt began: with the step, a retry, or the end of a pause."
                       format: date-time
@@ -2052,11 +2172,9 @@ items:
                       properties:
                         progress:
                           description: A count of Pods that rises with progress.
-                          format: int64
                           type: integer
                         seconds:
                           description: How long it was.
-                          format: int64
                           type: integer
                       type: object
                     startedAt:
@@ -2068,7 +2186,6 @@ items:
                       type: string
                     step:
                       description: The step's index from 1, or its percent.
-                      format: int64
                       type: integer
                     takenAt:
                       description: When the latest look was judged.
@@ -2085,7 +2202,6 @@ items:
                           type: string
                         percent:
                           description: "For Weighted: the updated Pods' share."
-                          format: int64
                           type: integer
                         routing:
                           description: Even, Weighted or Matched.
@@ -2106,11 +2222,13 @@ items:
                           description: Why, in the user's words.
                           type: string
                       type: object
+                    when:
+                      description: BeforeRelease, BeforeTraffic or AfterRelease, while at that place.
+                      type: string
                   type: object
                 conditions:
                   description: Conditions such as Progressing, Succeeded and Terminating.
                   items:
-                    description: A status condition.
                     properties:
                       lastTransitionTime:
                         description: When its status last changed.
@@ -2236,7 +2354,6 @@ items:
                 notices:
                   description: The latest Events, kept so that a restarted operator can write the missing ones.
                   items:
-                    description: An Event that had not been written yet when this status was.
                     properties:
                       action:
                         description: The Event's action.
@@ -2246,9 +2363,7 @@ items:
                         format: int32
                         type: integer
                       event:
-                        description: >-
-                          Name of the Event. It is fixed in advance, so sending the notice twice makes
-                          one Event.
+                        description: The Event's name, fixed in advance so that a repeat makes no second one.
                         type: string
                       note:
                         description: The Event's note.
@@ -2265,9 +2380,48 @@ items:
                         type: boolean
                     type: object
                   type: array
+                notifications:
+                  description: The messages to the operator's --notify-url.
+                  properties:
+                    fromVersion:
+                      description: The old version.
+                      type: string
+                    pending:
+                      description: Undelivered, oldest first.
+                      items:
+                        properties:
+                          body:
+                            description: The JSON that each try sends.
+                            type: string
+                          event:
+                            description: What has happened.
+                            type: string
+                          id:
+                            description: Its idempotency key.
+                            type: string
+                        type: object
+                      type: array
+                    problem:
+                      description: Why the oldest is not.
+                      type: string
+                    release:
+                      description: The last message's release.
+                      type: string
+                    result:
+                      description: Its event, if that ended the release.
+                      type: string
+                    sequence:
+                      description: Counts the messages.
+                      type: integer
+                    situation:
+                      description: What that message said.
+                      type: string
+                    toVersion:
+                      description: The new version.
+                      type: string
+                  type: object
                 observedGeneration:
                   description: The generation that this status describes.
-                  format: int64
                   type: integer
                 phase:
                   description: Initial, Healthy, Progressing, Terminating, Disabling or Disabled.
@@ -2339,7 +2493,6 @@ items:
                         What a restarted operator needs to finish earlier messages and, last in the
                         list, this one.
                       items:
-                        description: One message and its thread.
                         properties:
                           alerts:
                             description: The states that people were alerted to.
@@ -2359,7 +2512,6 @@ items:
                             type: string
                           number:
                             description: Counts the resource's messages.
-                            format: int64
                             type: integer
                           pages:
                             description: IDs of the pages in its thread.
@@ -2414,7 +2566,6 @@ items:
                   description: >-
                     How many Nodes a DaemonSet had before its release. Only an operator that cannot
                     read Nodes records it.
-                  format: int64
                   type: integer
                 traffic:
                   description: >-
@@ -2437,7 +2588,6 @@ items:
                       type: string
                     grpcRouteGeneration:
                       description: The same for the GRPCRoute.
-                      format: int64
                       type: integer
                     httpRoute:
                       description: The HTTPRoute that leads to it.
@@ -2451,14 +2601,12 @@ items:
                     moreEntries:
                       description: The entries of trafficRoutings after the first.
                       items:
-                        description: A Service and its routes.
                         properties:
                           grpcRoute:
                             description: The GRPCRoute that leads to it.
                             type: string
                           grpcRouteGeneration:
                             description: The same for the GRPCRoute.
-                            format: int64
                             type: integer
                           httpRoute:
                             description: The HTTPRoute that leads to it.
@@ -2475,7 +2623,6 @@ items:
                           references:
                             description: The objects of customNetworkRefs.
                             items:
-                              description: An object that routes requests.
                               properties:
                                 apiVersion:
                                   description: Its apiVersion.
@@ -2489,10 +2636,7 @@ items:
                               type: object
                             type: array
                           routeGeneration:
-                            description: >-
-                              The HTTPRoute's generation before the release changed it. A status of an older
-                              one is ignored.
-                            format: int64
+                            description: The HTTPRoute's generation before the release. An older status is ignored.
                             type: integer
                           service:
                             description: The stable Service.
@@ -2511,7 +2655,6 @@ items:
                     references:
                       description: The objects of customNetworkRefs.
                       items:
-                        description: An object that routes requests.
                         properties:
                           apiVersion:
                             description: Its apiVersion.
@@ -2525,10 +2668,7 @@ items:
                         type: object
                       type: array
                     routeGeneration:
-                      description: >-
-                        The HTTPRoute's generation before the release changed it. A status of an older
-                        one is ignored.
-                      format: int64
+                      description: The HTTPRoute's generation before the release. An older status is ignored.
                       type: integer
                     routed:
                       description: Whether the routes name the canary Service.
@@ -2567,36 +2707,29 @@ items:
                   properties:
                     abandoned:
                       description: Percent that reach a revision that is superseded or being rolled back.
-                      format: int64
                       type: integer
                     failing:
                       description: Percent that go to a Service without ready Pods.
-                      format: int64
                       type: integer
                     matchesOfStep:
                       description: The step whose matches are in the routes.
-                      format: int64
                       type: integer
                     otherWorkloads:
                       description: Percent that reach the Pods of other workloads.
-                      format: int64
                       type: integer
                     stable:
                       description: Percent that reach the stable revision.
-                      format: int64
                       type: integer
                     unverified:
                       description: Set if it is not known that the proxy follows the routes.
                       type: boolean
                     updated:
                       description: Percent that reach the revision that is being released.
-                      format: int64
                       type: integer
                   type: object
                 trafficWarnings:
                   description: What may hurt about the Services and routes, and holds nothing up.
                   items:
-                    description: Something about the Services or routes that may hurt, and holds nothing up.
                     properties:
                       message:
                         description: The object, the cause and the remedy.
@@ -2914,7 +3047,6 @@ items:
                       type: string
                     observedWorkloadGeneration:
                       description: Generation of the workload whose revision is released.
-                      format: int64
                       type: integer
                     podTemplateHash:
                       description: The label value that identifies Pods of the new revision.
@@ -2980,7 +3112,6 @@ items:
                       type: string
                     observedWorkloadGeneration:
                       description: Generation of the workload whose revision is released.
-                      format: int64
                       type: integer
                     podTemplateHash:
                       description: The label value that identifies Pods of the new revision.
@@ -3001,9 +3132,7 @@ items:
                   - podTemplateHash
                   type: object
                 check:
-                  description: >-
-                    The verdict on the current or last step, if the annotation sluice.dev/check
-                    names a RolloutCheck.
+                  description: The verdict on the current or last step, if it has checks.
                   properties:
                     answeredSince:
                       description: The first of the looks that were answered without a break.
@@ -3035,7 +3164,6 @@ items:
                     checks:
                       description: Each check, in the RolloutCheck's order.
                       items:
-                        description: One check.
                         properties:
                           limit:
                             description: The value beyond which the updated Pods are bad, if it is known.
@@ -3053,15 +3181,12 @@ items:
                                   type: string
                                 limit:
                                   description: The limit.
-                                  format: double
                                   type: number
                                 stable:
                                   description: The stable Pods' value.
-                                  format: double
                                   type: number
                                 updated:
                                   description: The updated Pods' value.
-                                  format: double
                                   type: number
                                 verdict:
                                   description: The check's verdict.
@@ -3100,7 +3225,6 @@ items:
                       type: array
                     durationSeconds:
                       description: The RolloutCheck's duration, as of the latest look.
-                      format: int64
                       type: integer
                     earliestPassAt:
                       description: The first look that can pass.
@@ -3112,9 +3236,11 @@ items:
                       format: date-time
                       nullable: true
                       type: string
+                    inDoubt:
+                      description: True if Jobs may have run unrecorded, as after a restore.
+                      type: boolean
                     inconclusiveLooks:
                       description: How many looks in a row were inconclusive or missed.
-                      format: int64
                       type: integer
                     inheritedSkip:
                       description: >-
@@ -3135,7 +3261,6 @@ items:
                     readyPods:
                       description: Up to 50 updated Pods that have been ready.
                       items:
-                        description: An updated Pod that has been ready.
                         properties:
                           at:
                             description: When it first was.
@@ -3149,7 +3274,6 @@ items:
                     rejected:
                       description: When Pods of rejected versions ran. No history has these times.
                       items:
-                        description: A time in which Pods of a rejected version ran.
                         properties:
                           from:
                             description: Absent if it is not known.
@@ -3165,7 +3289,6 @@ items:
                       type: array
                     replacements:
                       description: How often this step has lost the Pods that it had watched longest.
-                      format: int64
                       type: integer
                     retriedAt:
                       description: When a failure of this revision was last cleared.
@@ -3175,6 +3298,57 @@ items:
                     revision:
                       description: The revision that is released.
                       type: string
+                    runs:
+                      description: The Jobs, hooks and approvals that count.
+                      items:
+                        properties:
+                          job:
+                            description: Only for a Job.
+                            properties:
+                              name:
+                                description: Set once it exists.
+                                type: string
+                              state:
+                                description: Announced, Created, Started, Finished, Released or Cancelled.
+                                type: string
+                              uid:
+                                description: No other Job is started.
+                                type: string
+                            type: object
+                          message:
+                            description: The same for people.
+                            type: string
+                          name:
+                            description: The check's name.
+                            type: string
+                          obsolete:
+                            description: Kept only until its Job ends.
+                            type: boolean
+                          reason:
+                            description: Why, as a code.
+                            type: string
+                          since:
+                            description: When it began.
+                            format: date-time
+                            type: string
+                          step:
+                            description: Its step.
+                            type: integer
+                          verdict:
+                            description: Failed, Inconclusive, Watching, Passed or Skipped.
+                            type: string
+                          waiver:
+                            description: Set if a person has waived it.
+                            properties:
+                              note:
+                                description: Why, in the user's words.
+                                type: string
+                            type: object
+                          when:
+                            description: Its place in the release.
+                            type: string
+                        type: object
+                      type: array
                     since:
                       description: "When this attempt began: with the step, a retry, or the end of a pause."
                       format: date-time
@@ -3190,11 +3364,9 @@ items:
                       properties:
                         progress:
                           description: A count of Pods that rises with progress.
-                          format: int64
                           type: integer
                         seconds:
                           description: How long it was.
-                          format: int64
                           type: integer
                       type: object
                     startedAt:
@@ -3206,7 +3378,6 @@ items:
                       type: string
                     step:
                       description: The step's index from 1, or its percent.
-                      format: int64
                       type: integer
                     takenAt:
                       description: When the latest look was judged.
@@ -3223,7 +3394,6 @@ items:
                           type: string
                         percent:
                           description: "For Weighted: the updated Pods' share."
-                          format: int64
                           type: integer
                         routing:
                           description: Even, Weighted or Matched.
@@ -3244,11 +3414,13 @@ items:
                           description: Why, in the user's words.
                           type: string
                       type: object
+                    when:
+                      description: BeforeRelease, BeforeTraffic or AfterRelease, while at that place.
+                      type: string
                   type: object
                 conditions:
                   description: Conditions such as Progressing, Succeeded and Terminating.
                   items:
-                    description: A status condition.
                     properties:
                       lastTransitionTime:
                         description: When its status last changed.
@@ -3367,7 +3539,6 @@ items:
                 notices:
                   description: The latest Events, kept so that a restarted operator can write the missing ones.
                   items:
-                    description: An Event that had not been written yet when this status was.
                     properties:
                       action:
                         description: The Event's action.
@@ -3377,9 +3548,7 @@ items:
                         format: int32
                         type: integer
                       event:
-                        description: >-
-                          Name of the Event. It is fixed in advance, so sending the notice twice makes
-                          one Event.
+                        description: The Event's name, fixed in advance so that a repeat makes no second one.
                         type: string
                       note:
                         description: The Event's note.
@@ -3396,9 +3565,48 @@ items:
                         type: boolean
                     type: object
                   type: array
+                notifications:
+                  description: The messages to the operator's --notify-url.
+                  properties:
+                    fromVersion:
+                      description: The old version.
+                      type: string
+                    pending:
+                      description: Undelivered, oldest first.
+                      items:
+                        properties:
+                          body:
+                            description: The JSON that each try sends.
+                            type: string
+                          event:
+                            description: What has happened.
+                            type: string
+                          id:
+                            description: Its idempotency key.
+                            type: string
+                        type: object
+                      type: array
+                    problem:
+                      description: Why the oldest is not.
+                      type: string
+                    release:
+                      description: The last message's release.
+                      type: string
+                    result:
+                      description: Its event, if that ended the release.
+                      type: string
+                    sequence:
+                      description: Counts the messages.
+                      type: integer
+                    situation:
+                      description: What that message said.
+                      type: string
+                    toVersion:
+                      description: The new version.
+                      type: string
+                  type: object
                 observedGeneration:
                   description: The generation that this status describes.
-                  format: int64
                   type: integer
                 phase:
                   description: Initial, Healthy, Progressing, Terminating, Disabling or Disabled.
@@ -3470,7 +3678,6 @@ items:
                         What a restarted operator needs to finish earlier messages and, last in the
                         list, this one.
                       items:
-                        description: One message and its thread.
                         properties:
                           alerts:
                             description: The states that people were alerted to.
@@ -3490,7 +3697,6 @@ items:
                             type: string
                           number:
                             description: Counts the resource's messages.
-                            format: int64
                             type: integer
                           pages:
                             description: IDs of the pages in its thread.
@@ -3545,7 +3751,6 @@ items:
                   description: >-
                     How many Nodes a DaemonSet had before its release. Only an operator that cannot
                     read Nodes records it.
-                  format: int64
                   type: integer
                 traffic:
                   description: >-
@@ -3568,7 +3773,6 @@ items:
                       type: string
                     grpcRouteGeneration:
                       description: The same for the GRPCRoute.
-                      format: int64
                       type: integer
                     httpRoute:
                       description: The HTTPRoute that leads to it.
@@ -3582,14 +3786,12 @@ items:
                     moreEntries:
                       description: The entries of trafficRoutings after the first.
                       items:
-                        description: A Service and its routes.
                         properties:
                           grpcRoute:
                             description: The GRPCRoute that leads to it.
                             type: string
                           grpcRouteGeneration:
                             description: The same for the GRPCRoute.
-                            format: int64
                             type: integer
                           httpRoute:
                             description: The HTTPRoute that leads to it.
@@ -3606,7 +3808,6 @@ items:
                           references:
                             description: The objects of customNetworkRefs.
                             items:
-                              description: An object that routes requests.
                               properties:
                                 apiVersion:
                                   description: Its apiVersion.
@@ -3620,10 +3821,7 @@ items:
                               type: object
                             type: array
                           routeGeneration:
-                            description: >-
-                              The HTTPRoute's generation before the release changed it. A status of an older
-                              one is ignored.
-                            format: int64
+                            description: The HTTPRoute's generation before the release. An older status is ignored.
                             type: integer
                           service:
                             description: The stable Service.
@@ -3642,7 +3840,6 @@ items:
                     references:
                       description: The objects of customNetworkRefs.
                       items:
-                        description: An object that routes requests.
                         properties:
                           apiVersion:
                             description: Its apiVersion.
@@ -3656,10 +3853,7 @@ items:
                         type: object
                       type: array
                     routeGeneration:
-                      description: >-
-                        The HTTPRoute's generation before the release changed it. A status of an older
-                        one is ignored.
-                      format: int64
+                      description: The HTTPRoute's generation before the release. An older status is ignored.
                       type: integer
                     routed:
                       description: Whether the routes name the canary Service.
@@ -3698,36 +3892,29 @@ items:
                   properties:
                     abandoned:
                       description: Percent that reach a revision that is superseded or being rolled back.
-                      format: int64
                       type: integer
                     failing:
                       description: Percent that go to a Service without ready Pods.
-                      format: int64
                       type: integer
                     matchesOfStep:
                       description: The step whose matches are in the routes.
-                      format: int64
                       type: integer
                     otherWorkloads:
                       description: Percent that reach the Pods of other workloads.
-                      format: int64
                       type: integer
                     stable:
                       description: Percent that reach the stable revision.
-                      format: int64
                       type: integer
                     unverified:
                       description: Set if it is not known that the proxy follows the routes.
                       type: boolean
                     updated:
                       description: Percent that reach the revision that is being released.
-                      format: int64
                       type: integer
                   type: object
                 trafficWarnings:
                   description: What may hurt about the Services and routes, and holds nothing up.
                   items:
-                    description: Something about the Services or routes that may hurt, and holds nothing up.
                     properties:
                       message:
                         description: The object, the cause and the remedy.
@@ -3922,7 +4109,6 @@ items:
                 conditions:
                   description: Conditions that report progress and problems.
                   items:
-                    description: A status condition.
                     properties:
                       lastTransitionTime:
                         description: When its status last changed.
@@ -4057,7 +4243,6 @@ items:
                 notices:
                   description: The latest Events, kept so that a restarted operator can write the missing ones.
                   items:
-                    description: An Event that had not been written yet when this status was.
                     properties:
                       action:
                         description: The Event's action.
@@ -4067,9 +4252,7 @@ items:
                         format: int32
                         type: integer
                       event:
-                        description: >-
-                          Name of the Event. It is fixed in advance, so sending the notice twice makes
-                          one Event.
+                        description: The Event's name, fixed in advance so that a repeat makes no second one.
                         type: string
                       note:
                         description: The Event's note.
@@ -4088,7 +4271,6 @@ items:
                   type: array
                 observedGeneration:
                   description: The generation that this status describes.
-                  format: int64
                   type: integer
                 observedReleasePlanHash:
                   description: Hash of the plan in effect.
@@ -4128,7 +4310,6 @@ items:
                   description: >-
                     The last batch that had Pods, from 0, if they came up. Without it no batch
                     passes without Pods.
-                  format: int64
                   type: integer
               type: object
           required:
@@ -4296,7 +4477,6 @@ items:
                 conditions:
                   description: Conditions that report progress and problems.
                   items:
-                    description: A status condition.
                     properties:
                       lastTransitionTime:
                         description: When its status last changed.
@@ -4431,7 +4611,6 @@ items:
                 notices:
                   description: The latest Events, kept so that a restarted operator can write the missing ones.
                   items:
-                    description: An Event that had not been written yet when this status was.
                     properties:
                       action:
                         description: The Event's action.
@@ -4441,9 +4620,7 @@ items:
                         format: int32
                         type: integer
                       event:
-                        description: >-
-                          Name of the Event. It is fixed in advance, so sending the notice twice makes
-                          one Event.
+                        description: The Event's name, fixed in advance so that a repeat makes no second one.
                         type: string
                       note:
                         description: The Event's note.
@@ -4462,7 +4639,6 @@ items:
                   type: array
                 observedGeneration:
                   description: The generation that this status describes.
-                  format: int64
                   type: integer
                 observedReleasePlanHash:
                   description: Hash of the plan in effect.
@@ -4502,7 +4678,6 @@ items:
                   description: >-
                     The last batch that had Pods, from 0, if they came up. Without it no batch
                     passes without Pods.
-                  format: int64
                   type: integer
               type: object
           required:
@@ -4624,7 +4799,6 @@ items:
                 canarySteps:
                   description: The Pods of each step.
                   items:
-                    description: One step of the release.
                     properties:
                       canaryStepIndex:
                         description: Index of the step, starting at 1.
@@ -4633,7 +4807,6 @@ items:
                       pods:
                         description: The Pods that the step updated.
                         items:
-                          description: One Pod.
                           properties:
                             ip:
                               description: IP address of the Pod.
@@ -4744,7 +4917,6 @@ items:
                   type: array
                 observedGeneration:
                   description: The generation that this status describes.
-                  format: int64
                   type: integer
                 phase:
                   description: Initial, Healthy, Progressing, Finalizing or Terminating.
@@ -4762,7 +4934,6 @@ items:
                 rollouts:
                   description: The Rollouts that are releasing.
                   items:
-                    description: A Rollout that is releasing.
                     properties:
                       name:
                         description: Its name.
@@ -4775,7 +4946,6 @@ items:
                 routes:
                   description: What has been changed for each Service. Unset once all is restored.
                   items:
-                    description: The changes for one Service.
                     properties:
                       repeatedIngresses:
                         description: >-
@@ -4806,7 +4976,6 @@ items:
                             type: string
                           grpcRouteGeneration:
                             description: The same for the GRPCRoute.
-                            format: int64
                             type: integer
                           httpRoute:
                             description: The HTTPRoute that leads to it.
@@ -4820,14 +4989,12 @@ items:
                           moreEntries:
                             description: The entries of trafficRoutings after the first.
                             items:
-                              description: A Service and its routes.
                               properties:
                                 grpcRoute:
                                   description: The GRPCRoute that leads to it.
                                   type: string
                                 grpcRouteGeneration:
                                   description: The same for the GRPCRoute.
-                                  format: int64
                                   type: integer
                                 httpRoute:
                                   description: The HTTPRoute that leads to it.
@@ -4844,7 +5011,6 @@ items:
                                 references:
                                   description: The objects of customNetworkRefs.
                                   items:
-                                    description: An object that routes requests.
                                     properties:
                                       apiVersion:
                                         description: Its apiVersion.
@@ -4858,10 +5024,7 @@ items:
                                     type: object
                                   type: array
                                 routeGeneration:
-                                  description: >-
-                                    The HTTPRoute's generation before the release changed it. A status of an older
-                                    one is ignored.
-                                  format: int64
+                                  description: The HTTPRoute's generation before the release. An older status is ignored.
                                   type: integer
                                 service:
                                   description: The stable Service.
@@ -4880,7 +5043,6 @@ items:
                           references:
                             description: The objects of customNetworkRefs.
                             items:
-                              description: An object that routes requests.
                               properties:
                                 apiVersion:
                                   description: Its apiVersion.
@@ -4894,10 +5056,7 @@ items:
                               type: object
                             type: array
                           routeGeneration:
-                            description: >-
-                              The HTTPRoute's generation before the release changed it. A status of an older
-                              one is ignored.
-                            format: int64
+                            description: The HTTPRoute's generation before the release. An older status is ignored.
                             type: integer
                           routed:
                             description: Whether the routes name the canary Service.
@@ -4965,22 +5124,139 @@ items:
                 checks:
                   description: From 1 to 10 checks. The worst verdict among them is the step's.
                   items:
-                    description: One preset, query or URL.
+                    description: One preset, query, URL, Job or approval.
                     properties:
+                      approval:
+                        description: "Instead of a query: true waits for `sluice approve`."
+                        type: boolean
+                      body:
+                        description: JSON to send. Variables are replaced in its strings.
+                        x-kubernetes-preserve-unknown-fields: true
+                      datadog:
+                        description: "Instead of PromQL: a query to Datadog."
+                        nullable: true
+                        properties:
+                          delaySeconds:
+                            description: How late the data arrives, by default 60.
+                            format: int32
+                            minimum: 0
+                            type: integer
+                          dividedBy:
+                            description: A denominator. A missing numerator then counts as zero.
+                            maxLength: 8192
+                            type: string
+                          query:
+                            description: >-
+                              With $pods among its tags and `by {pod_name}`; or with versionTag; or one
+                              series, and max or min.
+                            type: string
+                          versionTag:
+                            description: "Compares versions instead of Pods: the tag by which the query is grouped, such as version."
+                            maxLength: 8192
+                            type: string
+                        required:
+                        - query
+                        type: object
                       dividedBy:
                         description: A denominator for the query. A missing numerator then counts as zero.
                         maxLength: 8192
                         type: string
+                      expect:
+                        description: A test of a field in the JSON answer. A wrong value is a breach.
+                        nullable: true
+                        properties:
+                          equals:
+                            description: The JSON value that it must have. Variables are replaced in its strings.
+                            x-kubernetes-preserve-unknown-fields: true
+                          field:
+                            description: Its path, such as result.checks[0].ok.
+                            type: string
+                          max:
+                            description: The highest good number.
+                            type: number
+                          min:
+                            description: The lowest good number.
+                            type: number
+                        required:
+                        - field
+                        type: object
+                      flaggerMetadata:
+                        additionalProperties:
+                          type: string
+                        description: "Instead of body: sends what Flagger does, with this metadata."
+                        nullable: true
+                        type: object
                       followsLoad:
                         description: >-
                           Whether the value grows with a Pod's requests, as CPU does. By default that is
                           read from the query.
                         type: boolean
+                      headers:
+                        description: HTTP headers.
+                        items:
+                          description: An HTTP header, with either value or valueFrom.
+                          properties:
+                            name:
+                              description: Its name.
+                              type: string
+                            value:
+                              description: Its value, with variables.
+                              maxLength: 8192
+                              type: string
+                            valueFrom:
+                              description: Where its value is.
+                              nullable: true
+                              properties:
+                                secretKeyRef:
+                                  description: A Secret of the same namespace, with the label sluice.dev/hook-secret=true.
+                                  properties:
+                                    key:
+                                      description: The key in its data.
+                                      type: string
+                                    name:
+                                      description: The Secret's name.
+                                      type: string
+                                  required:
+                                  - key
+                                  - name
+                                  type: object
+                              required:
+                              - secretKeyRef
+                              type: object
+                          required:
+                          - name
+                          type: object
+                        nullable: true
+                        type: array
+                      job:
+                        description: "Instead of a query: a Job, which must complete."
+                        nullable: true
+                        properties:
+                          cronJob:
+                            description: A suspended CronJob of the same namespace, whose jobTemplate is used.
+                            type: string
+                          releaseImage:
+                            description: |-
+                              Whether containers from a repository of the workload get the released image. If it is not set, a Job
+                              before the release waits until the CronJob has that image.
+                            type: boolean
+                        required:
+                        - cronJob
+                        type: object
                       max:
                         description: >-
                           A fixed upper limit instead of the comparison. Three breaches in ten samples
                           fail.
                         type: number
+                      method:
+                        description: The HTTP method; by default GET, or POST if there is a body.
+                        enum:
+                        - GET
+                        - POST
+                        - PUT
+                        - PATCH
+                        - DELETE
+                        type: string
                       min:
                         description: >-
                           A fixed lower limit instead of the comparison. Three breaches in ten samples
@@ -4992,6 +5268,14 @@ items:
                       namespaceLabel:
                         description: Replaces the spec's namespaceLabel for this check.
                         maxLength: 8192
+                        type: string
+                      onBreach:
+                        description: |-
+                          For a URL or query that runs once: whether three breaches in a row Fail (the default), or Hold the
+                          release until an answer is good.
+                        enum:
+                        - Fail
+                        - Hold
                         type: string
                       onNoData:
                         description: "What too few samples mean: Hold (the default) waits for more, and Skip lets the step end."
@@ -5019,11 +5303,17 @@ items:
                         - linkerd-latency
                         - linkerd-throughput
                         type: string
+                      provider:
+                        description: >-
+                          The metric provider in the operator's settings; by default prometheus, or
+                          datadog.
+                        maxLength: 8192
+                        type: string
                       query:
                         description: |-
                           PromQL with one series for each Pod. $pods stands for the matchers of the namespace and the Pods;
-                          $namespace, $name, $revision, $podRevision and $cluster describe the workload. Without $pods: one
-                          series, and max or min.
+                          $namespace, $name, $revision, $podRevision, $version, $step and $cluster describe the release.
+                          Without $pods: one series, and max or min.
                         maxLength: 8192
                         type: string
                       steps:
@@ -5035,6 +5325,11 @@ items:
                           minimum: 1
                           type: integer
                         type: array
+                      timeoutSeconds:
+                        description: How long a call may take, by default 15; or a Job, by default 600.
+                        format: int32
+                        minimum: 1
+                        type: integer
                       tolerance:
                         description: The same as an amount in the metric's unit, which error ratios need.
                         minimum: 0
@@ -5046,8 +5341,20 @@ items:
                         minimum: 0
                         type: number
                       url:
-                        description: "Instead of a query: one GET for each look. 2xx is good; 412, 500 and 503 are breaches."
+                        description: |-
+                          Instead of a query: an address that is called at each look, or outside a step until it has a result.
+                          2xx is good; 412 and 500 are breaches, and so is 503 for a GET.
                         maxLength: 8192
+                        type: string
+                      when:
+                        description: |-
+                          When it runs: BeforeRelease (before the first Pod), BeforeTraffic (when a step's Pods are ready),
+                          DuringStep (the default, except for an approval) or AfterRelease (after the last step).
+                        enum:
+                        - BeforeRelease
+                        - BeforeTraffic
+                        - DuringStep
+                        - AfterRelease
                         type: string
                       worse:
                         description: "The direction of harm in a comparison: Higher (the default) or Lower."

@@ -415,6 +415,28 @@ istioRules:
   verbs:
   - list
   - watch
+jobRules:
+- apiGroups:
+  - batch
+  resources:
+  - cronjobs
+  verbs:
+  - get
+- apiGroups:
+  - batch
+  resources:
+  - jobs
+  verbs:
+  - get
+  - create
+  - patch
+  - delete
+- apiGroups:
+  - ""
+  resources:
+  - services
+  verbs:
+  - list
 ownRules:
 - apiGroups:
   - coordination.k8s.io
@@ -446,6 +468,13 @@ ownRules:
   verbs:
   - get
   - update
+secretRules:
+- apiGroups:
+  - ""
+  resources:
+  - secrets
+  verbs:
+  - get
 trafficRules:
 - apiGroups:
   - ""

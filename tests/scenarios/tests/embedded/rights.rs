@@ -29,6 +29,8 @@ pub(crate) async fn of_the_account(harness: &Harness) -> (Router, Refused) {
         crds: false,
         traffic_routing: false,
         istio: false,
+        check_jobs: false,
+        check_secrets: false,
         custom_kinds: Vec::new(),
     };
     let client = harness.client();

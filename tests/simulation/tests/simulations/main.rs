@@ -4,6 +4,7 @@ mod background;
 mod nodes;
 mod order;
 mod rollout;
+mod runs;
 mod statefulset_rollout;
 mod syncers;
 mod traffic;

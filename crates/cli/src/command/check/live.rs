@@ -2,12 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use engine::analysis::{Answer, Check, CheckSource, Query, Reason, Spec, Step, Variables, judge};
+use cluster::act::secrets;
+use engine::analysis::{
+    Answer, Check, CheckResult, CheckSource, Query, Reason, Rule, Spec, Step, Variables, judge,
+    needs_answer,
+};
 use futures::future::join_all;
 use jiff::Timestamp;
-use sources::{History, Question, Range, Sources, latest_look};
 use resources::checks::{CHECK_ANNOTATION, LookReport, impossible_name};
 use serde::Serialize;
+use sources::{
+    Attempt, History, Provider, Question, Range, SecretValues, Sources, Tries, latest_look,
+};
 use verbs::find::find;
 use verbs::name::RolloutName;
 use verbs::watched::{Basis, Watched, rollout_check};
@@ -39,7 +45,13 @@ pub(super) struct Asker<'a> {
     pub(super) step: &'a Step,
     variables: Variables<'a>,
     pub(super) at: Timestamp,
+    secrets: SecretValues,
+    /// For the hooks' Idempotency-Key. No call of the operator's has it.
+    key: String,
 }
+
+/// For a question without earlier calls.
+static NO_CALLS: BTreeMap<String, Vec<(Timestamp, bool)>> = BTreeMap::new();
 
 pub(super) async fn run(
     session: &Session,
@@ -51,17 +63,43 @@ pub(super) async fn run(
 ) -> CommandResult {
     let (watched, check) = read(session, name, file).await?;
     let spec = &check.spec;
-    if sources.metrics.is_none() && spec.checks.iter().any(|it| it.query().is_some()) {
-        return Err(Failure::Usage("a check has a query; give --prometheus-url".to_owned()));
+    let mut named = spec.checks.iter().filter_map(Check::query).map(Provider::name_for);
+    match named.find(|name| !sources.providers.contains_key(*name)) {
+        None => {}
+        Some(Provider::PROMETHEUS) => {
+            return Err(Failure::Usage("a check has a query; give --prometheus-url".to_owned()));
+        }
+        Some(name) => {
+            let remedy = "give the operator's file in --metric-providers";
+            return Err(Failure::Usage(format!(
+                "a check asks the metric provider {name}; {remedy}"
+            )));
+        }
     }
     let at = latest_look(spec, session.now());
-    let Some((step, basis)) = watched.step(spec, at) else {
+    let Some((mut step, basis)) = watched.step(spec, at) else {
         return Err(Failure::Blocked(format!("{} has no Pods to judge", watched.title())));
     };
-    let variables = sources.cluster.apply(watched.variables());
-    let asker = Asker { sources, spec, step: &step, variables, at };
     let mut notes = Vec::from_iter(note(&basis));
-    let answers = asker.answers(&watched, &mut notes).await;
+    let (called, spared): (Vec<&Check>, _) =
+        spec.checks.iter().partition(|it| flags.call_hooks || !has_effects(it));
+    let is_due = |it: &&Check| needs_answer(it, &step) || (it.runs_once() && step.when.is_none());
+    let (called, spared) =
+        (Vec::from_iter(called.into_iter().filter(is_due)), spared.into_iter().filter(is_due));
+    let is_left =
+        |it: &&Check| it.runs_once() && matches!(it.source, CheckSource::Hook(_)) && !is_due(it);
+    notes.extend(spec.checks.iter().filter(is_left).map(|it| {
+        format!("{} was not called: during a release, only the operator runs it.", it.name)
+    }));
+    notes.extend(spared.map(|it: &Check| {
+        format!("{} was not called, since that may change something; --call-hooks does.", it.name)
+    }));
+    let variables = watched.variables();
+    let secrets = secrets::read(session.client(), variables.namespace, &called).await;
+    let key = format!("check-{}", session.now().as_millisecond());
+    let asker = Asker { sources, spec, step: &step.clone(), variables, at, secrets, key };
+    step.runs.extend(asker.runs(&called, &mut notes).await);
+    let answers = asker.answers(&watched, &called, &mut notes).await;
     let mut look = watched.as_recorded(spec, judge(spec, &step, &answers, at));
     for (check, result) in spec.checks.iter().zip(&mut look.checks) {
         if result.reason == Reason::NoData
@@ -87,7 +125,11 @@ pub(super) async fn run(
     let warnings = join_all(sampled.map(|check| spelling::warning(&asker, check))).await;
     let report = LiveReport {
         look: LookReport::from(&look),
-        queries: spec.checks.iter().map(|it| (it.name.clone(), asker.expanded(it))).collect(),
+        queries: spec
+            .checks
+            .iter()
+            .map(|it| (it.name.clone(), sources.requests(asker.question(), it)))
+            .collect(),
         notes,
         warnings: warnings.into_iter().flatten().collect(),
     };
@@ -131,6 +173,10 @@ fn unread(error: VerbError) -> Failure {
     if failure.exit() == Exit::Failed { Failure::Blocked(failure.to_string()) } else { failure }
 }
 
+fn has_effects(check: &Check) -> bool {
+    matches!(&check.source, CheckSource::Hook(hook) if hook.has_effects())
+}
+
 fn note(basis: &Basis) -> Option<String> {
     match basis {
         Basis::Status => None,
@@ -158,11 +204,44 @@ impl Asker<'_> {
         watched.first_ready()?.checked_add(wait).ok().filter(|due| *due > self.at)
     }
 
-    async fn answers(&self, watched: &Watched, notes: &mut Vec<String>) -> Vec<Answer> {
-        let Self { spec, step, at, .. } = *self;
+    fn question(&self) -> Question<'_> {
+        let Self { spec, step, at, variables, secrets, key, .. } = self;
+        Question { spec, step, variables, at: *at, calls: &NO_CALLS, secrets, key }
+    }
+
+    /// The results of the hooks and queries that run once, from one try each.
+    async fn runs(&self, called: &[&Check], notes: &mut Vec<String>) -> Vec<CheckResult> {
+        let can_try = |it: &&&Check| {
+            it.runs_once() && (it.query().is_some() || matches!(it.source, CheckSource::Hook(_)))
+        };
+        let mut results = Vec::new();
+        for check in called.iter().filter(can_try) {
+            let attempt = self.sources.attempt(self.question(), check).await;
+            if matches!(attempt, Attempt::Breach(_)) {
+                notes.push(format!(
+                    "{} was tried once, which stands for all three tries.",
+                    check.name
+                ));
+            }
+            results.push(Tries::all_alike(check, &attempt));
+        }
+        results
+    }
+
+    async fn answers(
+        &self,
+        watched: &Watched,
+        called: &[&Check],
+        notes: &mut Vec<String>,
+    ) -> Vec<Answer> {
+        let Self { spec, at, .. } = *self;
         let recorded = watched.calls();
-        let question = Question { spec, step, variables: &self.variables, at, calls: &recorded };
-        let mut answers = self.sources.answers(question, &mut History::default()).await;
+        let asked = Spec { checks: called.iter().copied().cloned().collect(), ..spec.clone() };
+        let question = Question { spec: &asked, calls: &recorded, ..self.question() };
+        let given = self.sources.answers(question, &mut History::default()).await;
+        let mut given = BTreeMap::from_iter(called.iter().map(|it| &it.name).zip(given));
+        let answer = |check: &Check| given.remove(&check.name).unwrap_or(Answer::NotAsked);
+        let mut answers = Vec::from_iter(spec.checks.iter().map(answer));
         for (Check { name, .. }, answer) in spec.checks.iter().zip(&mut answers) {
             // One call could neither pass nor fail.
             if let Answer::Url { calls } = answer
@@ -178,27 +257,10 @@ impl Asker<'_> {
         answers
     }
 
-    fn expanded(&self, check: &Check) -> Vec<String> {
-        match &check.source {
-            CheckSource::Query(query) => {
-                let mut pods = self.step.pods.clone();
-                if check.is_comparison() {
-                    pods.extend(self.step.earlier_pods());
-                }
-                let Some(provider) = &self.sources.metrics else { return Vec::new() };
-                provider.expand(&self.variables, self.spec, query, &provider.text(query), &pods)
-            }
-            CheckSource::Url(url) => vec![self.variables.url(url)],
-        }
-    }
-
     /// The answers with all samples from `start` on. No URL is called again.
     pub(super) async fn series_since(&self, start: Timestamp) -> Vec<Answer> {
-        let Self { spec, step, at, .. } = *self;
-        let (variables, calls) = (&self.variables, &BTreeMap::new());
-        let question = Question { spec, step, variables, at, calls };
-        let sources = Sources { urls: None, ..self.sources.clone() };
-        sources.answers_since(start, question, &mut History::default()).await
+        let sources = Sources { hooks: None, ..self.sources.clone() };
+        sources.answers_since(start, self.question(), &mut History::default()).await
     }
 
     /// Whether `text` gives any series from `start` to the look. `None` if it is not answered.
@@ -208,17 +270,18 @@ impl Asker<'_> {
         text: &str,
         start: Timestamp,
     ) -> Option<bool> {
-        let Self { sources, spec, step, variables, at } = *self;
-        let provider = sources.metrics.as_ref().filter(|_| !variables.lacks_cluster(text))?;
-        let range = Range { start, end: at, step: spec.interval() };
-        for query in provider.expand(&variables, spec, query, text, &step.pods) {
-            let answer = provider.query_range(variables.namespace, &query, range).await;
-            let Answer::Series { series, .. } = answer else { return None };
-            if !series.is_empty() {
-                return Some(true);
-            }
+        // A limit needs no history.
+        let rule = Rule::Max(0.into());
+        let query = Query { query: text.to_owned(), divided_by: None, rule, ..query.clone() };
+        let range = Range { start, end: self.at, step: self.spec.interval() };
+        match self
+            .sources
+            .series(self.question(), &Check::new("", CheckSource::Query(query)), range)
+            .await
+        {
+            Answer::Series { series, .. } => Some(!series.is_empty()),
+            _ => None,
         }
-        Some(false)
     }
 }
 

@@ -52,7 +52,7 @@ Exit codes:
 ///
 /// With NAME, it takes one look with the operator's own code. If no release is running, it pretends
 /// that the last Pod was updated, which reveals typos and noisy metrics. With --pods, it replays every
-/// look of a step from files. It changes nothing.
+/// look of a step from files. It changes nothing, and runs no Job.
 #[derive(clap::Args, Debug)]
 #[command(after_help = AFTER_HELP)]
 pub(crate) struct CheckArgs {
@@ -68,6 +68,10 @@ pub(crate) struct CheckArgs {
     /// Write check.yaml, pods.json and answers/CHECK.json here, for a replay
     #[arg(long, value_name = "DIR", conflicts_with = "pods")]
     save: Option<PathBuf>,
+
+    /// Also call the hooks whose method is not GET, which may change something
+    #[arg(long, conflicts_with_all = WITHOUT_CLUSTER)]
+    call_hooks: bool,
 
     /// Offline: the step's times and Pods, in JSON
     #[arg(long, value_name = "FILE", requires = "filename")]
@@ -105,7 +109,7 @@ pub(crate) struct CheckArgs {
     #[arg(short, long, value_enum, value_name = "FORMAT", default_value = "text")]
     output: PlainFormat,
 
-    #[command(flatten, next_help_heading = "Prometheus and URLs")]
+    #[command(flatten, next_help_heading = "Metric providers and URLs")]
     sources: CheckFlags,
 
     #[command(flatten)]

@@ -43,7 +43,7 @@ fn read_answers(spec: &Spec, flags: &CheckArgs) -> Result<Vec<Answer>, Failure> 
     }
     let read = |check: &Check| {
         let name = &check.name;
-        if check.query().is_none() {
+        if check.query().is_none() || check.runs_once() {
             return Ok(Answer::NotAsked);
         }
         let lacks = |what: &str| {

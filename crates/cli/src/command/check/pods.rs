@@ -162,6 +162,7 @@ impl PodsFile {
             rejected: self.rejected.into_iter().map(period).collect(),
             baseline: self.baseline.map(baseline),
             awaits_approval: self.awaits_approval,
+            ..Step::default()
         }
     }
 }
@@ -215,6 +216,7 @@ mod tests {
                 rejected: vec![Period { from: time(1), until: time(2) }],
                 baseline: Some(Baseline { pods: vec!["old".into()], compared: vec!["cpu".into()] }),
                 awaits_approval: true,
+                ..Step::default()
             };
             let text = serde_json::to_string(&PodsFile::until(&step, time(8))).unwrap();
             assert_eq!(serde_json::from_str::<PodsFile>(&text).unwrap().into_step(), step);

@@ -34,7 +34,9 @@ pub(super) async fn write(
             }
         }
     }
-    for (check, answer) in spec.checks.iter().zip(answers).filter(|it| it.0.query().is_some()) {
+    for (check, answer) in
+        spec.checks.iter().zip(answers).filter(|(it, _)| it.query().is_some() && !it.runs_once())
+    {
         for (flag, ending, answer) in split(answer) {
             let (name, body) = (&check.name, sources::render(&answer).unwrap_or_default());
             files.push((

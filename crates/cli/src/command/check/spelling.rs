@@ -3,7 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use engine::analysis::Check;
+use engine::analysis::{Check, Language};
+use sources::promql;
 
 use super::live::Asker;
 
@@ -11,7 +12,7 @@ use super::live::Asker;
 const PRESENCE: [&str; 2] = [r#"!="""#, r#"=~".+""#];
 
 pub(super) async fn warning(asker: &Asker<'_>, check: &Check) -> Option<String> {
-    let query = check.query()?;
+    let query = check.query().filter(|it| it.language == Language::PromQl)?;
     let (numerator, denominator) = (&query.query, query.divided_by.as_ref()?);
     let (since, _) = asker.spec.history(asker.at - asker.spec.duration());
     if asker.has_series(query, numerator, since).await? {
@@ -30,7 +31,7 @@ pub(super) async fn warning(asker: &Asker<'_>, check: &Check) -> Option<String> 
         }
     }
     // With several labels, each may be meant for other series, as with HTTP and gRPC.
-    let unlabelled = query.unlabelled()?;
+    let unlabelled = promql::unlabelled(query)?;
     let compact = numerator.replace(' ', "").replace('\'', "\"");
     let labelled = unlabelled.replace(r#"="""#, r#"!="""#).replace("!!=", "!=");
     let is_unknown = !PRESENCE.iter().any(|it| compact.contains(it))

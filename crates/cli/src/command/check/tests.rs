@@ -1,12 +1,11 @@
 mod ratios;
 
 use std::fs;
-use std::sync::Arc;
 
 use fakeapi::FakeApi;
 use fakeservices::{Sample, Services};
-use sources::{Prometheus, Sources, Urls};
 use serde_json::{Value, json};
+use sources::{Hooks, Prometheus, Provider, Sources};
 use tempfile::TempDir;
 
 use super::*;
@@ -199,9 +198,11 @@ async fn live_with(api: &FakeApi, prometheus: axum::Router, more: &[&str]) -> (u
     let url = "http://prometheus.invalid".parse().unwrap();
     let smoke = outbound::Client::over(axum::Router::new().fallback(async || "ok"));
     let sources = Sources {
-        metrics: Some(Arc::new(Prometheus::new(outbound::Client::over(prometheus), url))),
-        urls: Some(Urls::new(smoke, vec!["smoke.invalid".parse().unwrap()])),
-        ..Sources::default()
+        hooks: Some(Hooks::new(smoke, vec!["smoke.invalid".parse().unwrap()])),
+        ..Sources::of_prometheus(Provider::new(Prometheus::new(
+            outbound::Client::over(prometheus),
+            url,
+        )))
     };
     let flags: CheckArgs = flags(&[&["ssr/tester"], more].concat());
     let (buffer, name) = (OutputBuffer::default(), flags.name.as_ref().unwrap());

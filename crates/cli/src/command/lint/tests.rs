@@ -277,6 +277,32 @@ fn a_rollout_check_is_checked_at_its_lines() {
 }
 
 #[test]
+fn a_cron_job_secret_or_rollout_that_does_not_fit_its_check_is_told() {
+    let file = |suspend: bool, label: &str, step: &str| {
+        format!(
+            "{CHECK}  - {{name: a, job: {{cronJob: a}}}}
+  - {{name: b, when: BeforeTraffic, url: 'http://b', headers: [{{name: A, valueFrom: {{secretKeyRef: {{name: b, key: c}}}}}}]}}
+---
+{{apiVersion: batch/v1, kind: CronJob, metadata: {{name: a, namespace: shop}}, spec: {{suspend: {suspend}}}}}
+---
+{{apiVersion: v1, kind: Secret, metadata: {{name: b, namespace: shop, labels: {{{label}}}}}}}
+---
+apiVersion: rollouts.kruise.io/v1beta1
+kind: Rollout
+metadata: {{name: web, namespace: shop, annotations: {{sluice.dev/check: web}}}}
+spec: {{strategy: {{canary: {{steps: [{step}]}}}}}}
+"
+        )
+    };
+    let bad = report(&file(false, "", "{replicas: 1}"));
+    let good = report(&file(true, "sluice.dev/hook-secret: 'true'", "{replicas: 1, traffic: 5%}"));
+    check(&file(true, "", "{}").replace("cronJob: a", "cronJob: b"), &["is not in the files"]);
+    for words in ["is not suspended", "hooks may not send", "routes no traffic"] {
+        assert!(bad.contains(words) && !good.contains(words), "{bad}{good}");
+    }
+}
+
+#[test]
 fn an_annotation_and_a_rollout_check_that_miss_each_other_are_told() {
     for head in [HEAD, "apiVersion: rollouts.kruise.io/v1beta1\nkind: Rollout\n"] {
         for (namespace, annotations, others, misnamed, unused) in [

@@ -8,6 +8,7 @@ use resources::progress::Share;
 use serde::Serialize;
 use serde_json::Value;
 use verbs::{Session, resource};
+use view::check::PlannedCheck;
 use view::plan::StepView;
 
 use crate::show;
@@ -25,6 +26,9 @@ pub(super) struct PlannedChecks {
     pub(super) message: String,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     steps: Vec<CheckedStep>,
+    /// The Jobs, approvals and other checks whose time comes on top of the steps'.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    others: Vec<PlannedCheck>,
     #[serde(skip)]
     spec: Option<Spec>,
 }
@@ -72,10 +76,16 @@ impl PlannedChecks {
         self.steps.iter().all(|it| it.step != step || it.seconds > 0)
     }
 
-    /// A line for each step at which some checks do not run as usual.
+    /// A line for each of the other checks, and for each step at which some do not run as usual.
     pub(super) fn notes(&self, paint: Paint) -> String {
         let notes = self.steps.iter().filter_map(|it| it.note.as_ref());
-        notes.map(|note| paint.text(Tone::Busy, "note") + ": " + note + "\n").collect()
+        let others = self.others.iter().map(|it| ("check", &it.message));
+        let lines = others.chain(notes.map(|note| ("note", note)));
+        lines
+            .map(|(label, text)| {
+                format!("{}: {}\n", paint.text(Tone::Busy, label), paint.text(Tone::Plain, text))
+            })
+            .collect()
     }
 }
 
@@ -121,6 +131,7 @@ pub(super) async fn planned(
         seconds_per_step: spec.as_ref().ok().map(|it| it.time_per_step().as_secs()),
         message: format!("{KIND} {name} {words}"),
         steps: Vec::new(),
+        others: spec.as_ref().map(PlannedCheck::besides_steps).unwrap_or_default(),
         spec: spec.ok(),
     })
 }

@@ -207,3 +207,24 @@ async fn an_object_is_refused_or_played_and_never_dropped() {
         assert!(exit == code && text.contains(says), "{exit}: {text}");
     }
 }
+
+#[tokio::test]
+async fn a_plan_and_a_rehearsal_list_jobs_hooks_and_approvals_with_their_time() {
+    let named = "kind: Rollout\nmetadata:\n  annotations: {sluice.dev/check: web}\n";
+    let file = DEPLOYMENT.replace("kind: Rollout\nmetadata:\n", named)
+        + "---\n{apiVersion: sluice.dev/v1alpha1, kind: RolloutCheck, metadata: {name: web}, spec: {checks: [\
+           {name: go, approval: true}, {name: migrate, when: BeforeRelease, job: {cronJob: migrate}}, \
+           {name: smoke, when: AfterRelease, url: 'http://a', body: {}, timeoutSeconds: 30}]}}\n";
+    for (command, label) in [("plan", "check:"), ("rehearse", "Not simulated:")] {
+        let (code, text) = sluice(command, &file).await;
+        let text = Vec::from_iter(text.split_whitespace()).join(" ");
+        assert_eq!(code, 0, "{text}");
+        for line in [
+            "go waits for `sluice approve` before the first Pod",
+            "migrate runs a Job from CronJob migrate before the first Pod, for up to 10m",
+            "smoke calls POST http://a after the last step, for up to 30s",
+        ] {
+            assert!(text.contains(&format!("{label} {line}")), "{text}");
+        }
+    }
+}

@@ -99,7 +99,10 @@ impl ListFlags {
             all.next_page_token = page.next_page_token;
         }
         Ok(out.document(format.into(), &all, |paint| {
-            show::list(paint, &all, Clock::system().now())
+            match self.needs_you && all.items.is_empty() {
+                true => "No release needs you.\n".to_owned(),
+                false => show::list(paint, &all, Clock::system().now()),
+            }
         })?)
     }
 }

@@ -1,9 +1,10 @@
-//! The chart with real containers: three workloads' releases and two upgrades of the operator, under load.
+//! The chart with real containers: four workloads' releases and two upgrades of the operator, under load.
 
 mod launch;
 mod leader;
 mod load;
 mod preview;
+mod smoke;
 
 use crate::shell::Shell;
 use leader::Leader;
@@ -64,6 +65,7 @@ fn prepare(shell: &Shell, namespace: &str) {
 fn install(shell: &Shell) {
     prepare(shell, NAMESPACE);
     shell.follow("install/helm", "Traffic routing");
+    shell.follow("install/helm", "Jobs and Secrets for checks");
     // The Service may not lead to the webhook yet.
     shell.eventually(&format!("kubectl apply -f {FIXTURES}/etcd.yaml -f {FIXTURES}/web.yaml"));
     shell.run("kubectl rollout status deployment/web --timeout=3m");
@@ -113,6 +115,8 @@ fn releases_and_upgrades_of_the_operator_lose_no_write_and_fail_no_request() {
     install(shell);
     let beside = shell.clone();
     let blue_green = std::thread::spawn(move || preview::switch_under_load(&beside));
+    let beside = shell.clone();
+    let smoke_tests = std::thread::spawn(move || smoke::pass_and_stop(&beside));
     let leader = Leader::start(shell);
     let load = Load::start(shell);
     done("the chart, etcd and web are running");
@@ -139,4 +143,6 @@ fn releases_and_upgrades_of_the_operator_lose_no_write_and_fail_no_request() {
     done("etcd is released");
     blue_green.join().unwrap();
     done("shop is switched");
+    smoke_tests.join().unwrap();
+    done("till has passed one smoke test, and failed another");
 }

@@ -3,6 +3,7 @@
 
 mod callbacks;
 mod looks;
+mod notifications;
 mod services;
 mod slack;
 
@@ -11,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use consul::ServiceKey;
 use engine::world::Uid;
 use jiff::Timestamp;
+use resources::notifications::Notifications;
 use resources::statefulset_rollout::{Callback, StatefulsetRollout, StatefulsetRolloutStatus};
 
 use crate::cache::Stores;
@@ -27,6 +29,16 @@ pub struct Reading<T> {
     pub value: T,
 }
 
+/// The latest value for a part of a status that a task keeps.
+#[derive(Clone, Debug)]
+pub struct Receipt<T> {
+    /// The value.
+    pub message: T,
+    /// Whether a status write has carried it. Comparing it with the status instead would write forever where an
+    /// outdated CRD prunes its fields.
+    pub stored: bool,
+}
+
 /// The latest readings.
 #[derive(Default)]
 pub(crate) struct Readings {
@@ -34,6 +46,8 @@ pub(crate) struct Readings {
     callbacks: BTreeMap<Uid, Vec<Callback>>,
     slack: BTreeMap<Uid, SlackReceipt>,
     looks: BTreeMap<Uid, engine::checks::Reading>,
+    runs: BTreeMap<Uid, Vec<engine::checks::Run>>,
+    notifications: BTreeMap<Uid, Receipt<Notifications>>,
 }
 
 impl Stores {
@@ -52,6 +66,9 @@ impl Stores {
             self.statefulset_rollouts.rows().map(|it| &it.meta.uid).collect();
         self.readings.callbacks.retain(|uid, _| uids.contains(&uid.0));
         let rollouts: BTreeSet<&String> = self.rollouts.rows().map(|it| &it.meta.uid).collect();
-        self.readings.looks.retain(|uid, _| uids.contains(&uid.0) || rollouts.contains(&uid.0));
+        let exists = |uid: &Uid| uids.contains(&uid.0) || rollouts.contains(&uid.0);
+        self.readings.looks.retain(|uid, _| exists(uid));
+        self.readings.runs.retain(|uid, _| exists(uid));
+        self.readings.notifications.retain(|uid, _| exists(uid));
     }
 }

@@ -9,17 +9,11 @@ use resources::progress::StatefulsetRolloutProgress;
 use resources::slack::{SlackMessage, Subscription};
 use resources::statefulset_rollout::StatefulsetRollout;
 
+use super::Receipt;
 use crate::cache::{Caches, Stores};
 
 /// The latest value for `status.slackMessage`.
-#[derive(Clone, Debug)]
-pub struct SlackReceipt {
-    /// The value.
-    pub message: SlackMessage,
-    /// Whether a status write has carried it. Comparing it with the status instead would write forever where an
-    /// outdated CRD prunes its fields.
-    pub stored: bool,
-}
+pub type SlackReceipt = Receipt<SlackMessage>;
 
 /// What a rollout wants from Slack, and what it has got.
 #[derive(Clone, Debug)]

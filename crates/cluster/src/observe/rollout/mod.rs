@@ -35,10 +35,11 @@ use resources::statefulset_rollout::{OWNER_ANNOTATION, StatefulsetRollout};
 use serde_json::Value;
 
 use crate::cache::placement::engine_rules;
-use crate::cache::readings::SlackReceipt;
+use crate::cache::readings::{Receipt, SlackReceipt};
 use crate::cache::resource::Resource;
 use crate::cache::{Caches, Stores};
 use crate::observe::admission::leader;
+use resources::notifications::Notifications;
 
 /// An observed Rollout: the engine's input, and the data needed to act on its decision.
 #[derive(Clone, Debug)]
@@ -52,6 +53,8 @@ pub struct Observed {
     pub resource_version: String,
     /// What the next status write records of Slack.
     pub slack: Option<SlackReceipt>,
+    /// The same of notifications.
+    pub notifications: Option<Receipt<Notifications>>,
     /// The Rollout, with the status that goes with `resource_version`.
     pub rollout: Arc<Rollout>,
     /// The workload, if it exists and its kind is supported.
@@ -133,7 +136,7 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::RolloutSettings) ->
         group: stores.group(&seen.subject()),
         coverage: inner::NodeCoverage::default(),
         evidence,
-        checks: stores.checks(&rollout.metadata),
+        checks: stores.checks(&seen.subject(), &rollout.metadata),
         settings: *settings,
     };
     world.coverage = coverage::read(&stores, seen, &world).unwrap_or_default();
@@ -158,6 +161,7 @@ pub fn observe(caches: &Caches, key: &Key, settings: &inner::RolloutSettings) ->
         rollback_source,
         key: key.clone(),
         slack: stores.slack_receipt(&seen.meta.uid),
+        notifications: stores.notifications_receipt(&seen.meta.uid),
         uid: Uid(seen.meta.uid.clone()),
         resource_version,
         rollout,

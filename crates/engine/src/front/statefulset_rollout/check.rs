@@ -11,7 +11,7 @@ use super::limits::inputs;
 use super::spec::applied;
 use super::{Assessment, Phase, Status, World, restore, rollback};
 use crate::account::Account;
-use crate::analysis::Verdict;
+use crate::analysis::{Verdict, When};
 use crate::checks::{CheckStatus, Release, Request};
 use crate::explain::Explanation;
 use crate::mover::{MoveContext, Mover};
@@ -36,7 +36,8 @@ pub(super) fn prepare(world: &World, stored: &Status, now: Timestamp) -> Option<
         // With another template, the new identity belongs to a rollback or to the next release.
         let same_template = stored.desired_hash == world.rollout.desired_hash
             || world.workload.as_ref().is_some_and(|set| set.template_matches);
-        if stored.identity != world.rollout.identity && same_template {
+        // A new identity also comes with each phase of a launch, which must not run a Job again.
+        if stored.identity != world.rollout.identity && same_template && check.has_failed() {
             check.retry(now);
         }
         check.follow(&world.checks, now);
@@ -63,9 +64,24 @@ pub(super) fn prepare(world: &World, stored: &Status, now: Timestamp) -> Option<
             None => {}
         }
         check.follow(&world.checks, now);
+        if workload.is_some() {
+            if is_last(check) && check.is_cleared_in(stored.check.as_ref()) {
+                check.begin_last_checks(&world.checks, now);
+            }
+            check.schedule(&world.checks, check.watch.reached_at.is_some(), now);
+        }
         check.settle();
     }
     Some(next)
+}
+
+fn is_last(check: &CheckStatus) -> bool {
+    check.watch.step == u32::from(Percent::ALL.get())
+}
+
+/// Whether something follows the step's pass: a raised percent, or the checks after the last step.
+fn has_sequel(world: &World, status: &Status, check: &CheckStatus) -> bool {
+    is_behind(status, check) || (is_last(check) && check.awaits_last_checks(&world.checks))
 }
 
 fn has_pods(world: &World, revision: &str) -> bool {
@@ -109,7 +125,8 @@ fn at_step(
             if !check.is_open() {
                 return Some(check);
             }
-            if step > check.watch.step && check.is_cleared_in(stored.check.as_ref()) {
+            let goes_on = step > check.watch.step && check.is_cleared_in(stored.check.as_ref());
+            if goes_on || (step < check.watch.step && check.watch.when == When::AfterRelease) {
                 check.enter(step, request, now);
             } else if step < check.watch.step && check.holds_step() {
                 check.renumber(step, request);
@@ -161,17 +178,17 @@ pub(super) fn release<'a>(world: &'a World, status: &'a Status, revision: &'a st
     }
 }
 
-/// Whether a raised percent only waits for the pass to be stored.
-pub(super) fn is_next_step_due(status: &Status, stored: &Status) -> bool {
+/// Whether what follows the step only waits for its pass to be stored.
+pub(super) fn is_next_step_due(world: &World, status: &Status, stored: &Status) -> bool {
     status.check.as_ref().is_some_and(|check| {
         let passed = check.is_open() && !check.holds_step();
-        passed && is_behind(status, check) && !check.is_cleared_in(stored.check.as_ref())
+        passed && has_sequel(world, status, check) && !check.is_cleared_in(stored.check.as_ref())
     })
 }
 
 /// Whether the rollout may not be done yet: its step has not passed, or is not the one that is asked for.
 pub(super) fn holds_step(world: &World) -> bool {
-    open(world).is_some_and(|check| check.holds_step() || is_behind(&world.status, check))
+    open(world).is_some_and(|check| check.holds_step() || has_sequel(world, &world.status, check))
 }
 
 fn is_behind(status: &Status, check: &CheckStatus) -> bool {

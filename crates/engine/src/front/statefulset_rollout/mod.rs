@@ -71,7 +71,7 @@ pub fn decide(world: &World, now: Timestamp) -> Decision {
     if let Some(world) = rollback::retargeted(world, &decision.status) {
         decision = step(&world, now);
     }
-    if check::is_next_step_due(&decision.status, stored) {
+    if check::is_next_step_due(world, &decision.status, stored) {
         decision.wake = Some(now);
     }
     decision

@@ -141,12 +141,13 @@ pub fn notices_between(old: &Status, new: &Status) -> Vec<TopicNotice> {
                 .reason_code
                 .is_some_and(|it| checks::has_own_notice(it) || it == Reason::RevisionRejected)
     };
-    let verdict = checks::notice(old.check.as_ref(), new.check.as_ref()).map(|notice| {
+    let checked = checks::notices(old.check.as_ref(), new.check.as_ref()).into_iter();
+    let checked = checked.map(|notice| {
         let Notice { reason, warning, text } = notice;
         TopicNotice { topic: Topic::Check, reason, warning, text }
     });
     let news = levels(new).into_iter().filter(|it| !already_sent(it) && !minor(it) && !has_own(it));
-    verdict.into_iter().chain(news).collect()
+    checked.chain(news).collect()
 }
 
 /// Whether a group comes right after the last, and within the same tenth of the Pods. A notice for each of

@@ -1,8 +1,6 @@
 //! What counts against a version besides its numbers: restarts, and the parts of a ratio.
 
-use engine::analysis::{Query, Reason, Routing, Rule, Verdict};
-use proptest::prelude::*;
-use proptest::test_runner::RngSeed;
+use engine::analysis::{Reason, Routing, Rule, Verdict};
 
 use super::fixture::*;
 
@@ -101,31 +99,5 @@ fn a_percentage_of_no_errors_allows_half_a_point() {
     for (value, expect) in [(0.002, PASSED), (0.02, WORSE)] {
         let case = Case::of(errors(Rule::default())).updated(flat(value)).stable(flat(0.0));
         assert_eq!(case.verdict(9), expect);
-    }
-}
-
-fn unlabelled(numerator: &str) -> Option<String> {
-    let divided_by = Some(r#"a{$pods,job="web"}"#.to_owned());
-    Query { query: numerator.to_owned(), divided_by, ..Query::default() }.unlabelled()
-}
-
-#[test]
-fn the_labels_that_only_the_numerator_matches_are_asked_for_one_by_one() {
-    for (numerator, expect) in [
-        (r#"a{job="web", code =~ "5.."}"#, Some(r#"(a{job="web", code=""})"#)),
-        (r#"a{b!='x="y"',c!~`z`}"#, Some(r#"(a{b="",c!~`z`}) or (a{b!='x="y"',c=""})"#)),
-        (r#"label_join({__name__="b",job="web"}, "c", "") # code="500""#, None),
-    ] {
-        assert_eq!(unlabelled(numerator).as_deref(), expect);
-    }
-}
-
-proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
-
-    #[test]
-    fn matchers_are_found_in_any_text(text in r#"(a=|b!~|["'`\\#\né ]){0,16}"#) {
-        let asked = unlabelled(&format!("x{{A=\"1\"}}{text}")).unwrap_or_default();
-        prop_assert!(asked.starts_with("(x{A=\"\"}"), "{}", asked);
     }
 }

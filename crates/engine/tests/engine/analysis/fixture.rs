@@ -32,12 +32,12 @@ pub(crate) fn number(value: f64) -> Number {
 
 pub(crate) fn query(text: &str, rule: Rule) -> Check {
     let source = CheckSource::Query(Query { query: text.to_owned(), rule, ..Query::default() });
-    Check { name: "cpu".to_owned(), source, on_no_data: OnNoData::Hold, steps: Vec::new() }
+    Check::new("cpu", source)
 }
 
 pub(crate) fn url(text: &str) -> Check {
-    let source = CheckSource::Url(text.to_owned());
-    Check { name: "smoke".to_owned(), source, on_no_data: OnNoData::Hold, steps: Vec::new() }
+    let source = CheckSource::Hook(engine::analysis::Hook::get(text));
+    Check::new("smoke", source)
 }
 
 /// Errors divided by requests.
@@ -45,7 +45,7 @@ pub(crate) fn errors(rule: Rule) -> Check {
     let (query, all) = (r#"rate(a{$pods,code="500"})"#.to_owned(), "rate(a{$pods})".to_owned());
     let source =
         CheckSource::Query(Query { query, divided_by: Some(all), rule, ..Query::default() });
-    Check { name: "errors".to_owned(), source, on_no_data: OnNoData::Hold, steps: Vec::new() }
+    Check::new("errors", source)
 }
 
 /// The series of the Pod with this index.

@@ -45,7 +45,7 @@ impl Looks {
     pub(crate) fn asked() -> Self {
         let request = Request { name: Some("slo".into()), ..Request::default() };
         Self {
-            checks: Checks { request, spec_hash: Some("first".into()), reading: None },
+            checks: Checks { request, spec_hash: Some("first".into()), ..Checks::default() },
             ..Self::default()
         }
     }

@@ -1,8 +1,7 @@
 //! What the analysis is told of a step: its routing, its Pods' restarts, and what has been compared.
 
 use engine::analysis::{
-    self, Check, CheckResult, CheckSource, Look, OnNoData, Query, Reason, Routing, Spec, Step,
-    Verdict,
+    self, Check, CheckResult, CheckSource, Look, Query, Reason, Routing, Spec, Step, Verdict,
 };
 use engine::checks::{CheckStatus, Reading, Watch};
 use engine::front::rollout::{Action, StepState, World, decide};
@@ -153,7 +152,7 @@ fn a_skip_that_counted_on_a_person_does_not_end_a_step_that_was_approved_meanwhi
 #[test]
 fn while_the_last_stable_pod_may_come_back_the_history_can_only_fail_a_comparison() {
     let source = CheckSource::Query(Query::default());
-    let check = Check { name: "cpu".into(), source, on_no_data: OnNoData::Hold, steps: Vec::new() };
+    let check = Check::new("cpu", source);
     let spec = Spec { checks: vec![check], ..Spec::default() };
     for (result, updated, verdict) in [
         (PASSED, false, Verdict::Passed),

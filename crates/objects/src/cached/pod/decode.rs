@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use engine::front::batch_release::PodMarks;
 use engine::world::{NodeState, Pod, PodFields, PodPhase, Restart, Trouble, Uid};
 use jiff::Timestamp;
-use resources::statefulset_rollout::version::image_version;
+use resources::version::image_version;
 use serde::Deserialize;
 
 use super::CachedPod;

@@ -9,8 +9,8 @@ use super::access::written;
 use super::{Install, OLDEST_KUBERNETES};
 use crate::flags::gates;
 use crate::permissions::{
-    AUTHORITY, CUSTOM_VERBS, ELECTION, ISTIO, ISTIO_LOOKUPS, NODES, OWNERSHIP, REGISTRATION,
-    SERVED, TRAFFIC, TRAFFIC_LOOKUPS,
+    AUTHORITY, CUSTOM_VERBS, ELECTION, HOOK_SECRETS, ISTIO, ISTIO_LOOKUPS, JOBS, NODES, OWNERSHIP,
+    REGISTRATION, SERVED, TRAFFIC, TRAFFIC_LOOKUPS,
 };
 use resources::rollout::traffic::kinds::{HTTP_ROUTE, PROTECTED};
 use serde_json::{Value, json};
@@ -24,6 +24,8 @@ pub(super) fn files(install: &Install) -> Vec<(String, String)> {
         "clusterRules": written(&[SERVED, NODES, REGISTRATION, OWNERSHIP]),
         "trafficRules": written(&[TRAFFIC, TRAFFIC_LOOKUPS]),
         "istioRules": written(&[ISTIO, ISTIO_LOOKUPS]),
+        "jobRules": written(&[JOBS]),
+        "secretRules": written(&[HOOK_SECRETS]),
         "customVerbs": CUSTOM_VERBS,
         "ownRules": written(&[ELECTION, AUTHORITY]),
     });

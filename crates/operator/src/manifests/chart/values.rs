@@ -125,9 +125,30 @@ pub(super) fn settings(install: &Install) -> Vec<Setting> {
             "A Secret with a client certificate in `tls.crt` and its key in `tls.key`.",
         ),
         (
+            "metricProviders",
+            json!({}),
+            "More providers by name, each with `prometheus` or `datadog`, as --metric-providers takes them.",
+        ),
+        (
+            "metricProvidersSecret",
+            json!(""),
+            "A Secret for the files that they name, mounted at /etc/sluice/providers.",
+        ),
+        (
             "checks.allow",
             json!([]),
             "The hosts that a check's `url` may name, as HOST or HOST:PORT.",
+        ),
+        ("checks.jobs", json!(false), "Let checks run Jobs from suspended CronJobs."),
+        (
+            "checks.secrets",
+            json!(false),
+            "Let the operator read Secrets, so that hooks can send those that are labelled for it.",
+        ),
+        (
+            "notifications.existingSecret",
+            json!(""),
+            "A Secret whose key `url` gets the events of all rollouts, signed with its key `secret`.",
         ),
         (
             "callback.allow",

@@ -76,6 +76,8 @@ impl Stage {
             image: "sluice".to_owned(),
             crds: false,
             traffic_routing: false,
+            check_jobs: false,
+            check_secrets: false,
             istio: false,
             custom_kinds: Vec::new(),
         };

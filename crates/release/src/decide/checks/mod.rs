@@ -14,6 +14,6 @@ pub(super) use hold::{stop_others, stopped};
 pub use objects::{CheckWrite, next_write, objection, pruned, retire, stamp};
 pub(super) use pass::hold_follower;
 pub(super) use verdict::{
-    answered, check_skip, failure, is_judged, is_waivable, note, rolled_back_for, summary, waive,
-    watching, worded,
+    answered, awaited_approval, check_skip, failure, is_judged, is_waivable, note, retriable,
+    rolled_back_for, summary, waive, watching, worded,
 };

@@ -1,5 +1,9 @@
 //! What a cluster's verdict means for its target, and what people answer to it.
 
+use std::collections::BTreeSet;
+
+use engine::analysis::Reason;
+
 use crate::decide::clusters_of;
 use crate::live::{AnyRollout, WorkloadObjects};
 use crate::model::{
@@ -34,7 +38,10 @@ pub(in crate::decide) fn note(target: &mut TargetRecord, live: WorkloadObjects<'
 /// nothing else tells that the status is older.
 pub(in crate::decide) fn answered(target: &TargetRecord, report: ClusterReport) -> ClusterReport {
     let is_verdict = report.reason().is_some_and(|it| {
-        matches!(it.code, ReasonCode::CheckFailed | ReasonCode::CheckInconclusive)
+        matches!(
+            it.code,
+            ReasonCode::CheckFailed | ReasonCode::CheckInconclusive | ReasonCode::Checking
+        )
     });
     let answer = target.setup.checks.answer.as_ref().zip(target.observed.check.as_ref());
     match is_verdict && (target.rolling_back || answer.is_some_and(|(it, to)| it.is_about(to))) {
@@ -64,10 +71,41 @@ fn current(target: &TargetRecord) -> Option<&CheckView> {
 
 /// The reason of a target whose Pods are there, and that only waits for its checks.
 pub(in crate::decide) fn watching(target: &TargetRecord, now: Moment) -> Option<StateReason> {
-    let earliest = current(target).filter(|it| it.verdict.holds())?.earliest_pass?;
+    let check = current(target).filter(|it| it.verdict.holds())?;
     let (percent, cluster) = (target.percent(), &target.cluster);
-    let message = format!("{percent}% runs in {cluster}. Its checks can pass from {earliest} on.");
+    let message = match check.waiting_with(Reason::Running) {
+        Some(row) => format!("In {cluster}, {}", row.message),
+        None => format!(
+            "{percent}% runs in {cluster}. Its checks can pass from {} on.",
+            check.earliest_pass?
+        ),
+    };
     Some(StateReason::new(ReasonCode::Checking, format!("checking {percent}%"), now, message))
+}
+
+/// The reason of a rollout one of whose checks waits for a person.
+pub(in crate::decide) fn awaited_approval(rollout: AnyRollout<'_>) -> Option<StateReason> {
+    let run = rollout.common().check.as_ref()?.awaited_approval()?;
+    let reason = StateReason::new(
+        ReasonCode::Checking,
+        "needs approval",
+        run.since.into(),
+        &run.result.message,
+    );
+    Some(
+        reason.with_remedy(
+            "Approve it on the page, or with `promote --skip-checks`. The other checks still run."
+                .to_owned(),
+        ),
+    )
+}
+
+/// The checks that a retry would run again.
+pub(in crate::decide) fn retriable(target: &TargetRecord) -> Option<&CheckView> {
+    let needs_retry = |it: &&CheckView| {
+        it.waiting_with(Reason::OutcomeUnknown).or(it.waiting_with(Reason::CannotStart)).is_some()
+    };
+    failure(target).or(current(target).filter(needs_retry))
 }
 
 /// What to add to the event of a phase that is reached.
@@ -131,17 +169,25 @@ pub(in crate::decide) fn is_waivable(target: &TargetRecord) -> bool {
 pub(in crate::decide) fn waive(release: &mut ReleaseRecord, ask: &AcceptedRequest) {
     let phase = release.phase();
     let clusters = clusters_of(release.targets.iter().filter(|it| is_waivable(it)));
+    let waived = release.targets.iter().filter(|it| is_waivable(it));
+    let waived = waived.map(|it| match it.observed.check.as_ref().and_then(|it| it.run.as_ref()) {
+        Some(run) => format!("{} {}", run.waived(), run.name),
+        None => "skipped the checks".to_owned(),
+    });
+    let what = Vec::from_iter(BTreeSet::from_iter(waived)).join(" and ");
     for target in release.targets.iter_mut().filter(|it| is_waivable(it)) {
         target.setup.checks.answer = target.observed.check.as_ref().map(|it| CheckAnswer::Skip {
             revision: it.revision.clone(),
             step: it.step,
+            when: it.when.clone(),
+            run: it.run.as_ref().map(|run| run.id.clone()),
             note: format!("{}: {}", ask.by, ask.note.as_deref().unwrap_or_default()),
         });
         target.observed.report = answered(target, target.observed.report.clone());
         target.request_write();
     }
     if !clusters.is_empty() {
-        let message = format!("skipped the checks at {phase}% in {clusters}");
+        let message = format!("{what} at {phase}% in {clusters}");
         release.emit_ask(ReleaseEvent::CHECKS_SKIPPED, ask, message);
     }
 }

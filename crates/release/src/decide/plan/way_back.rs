@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bedrock::VERSION_LABEL;
-use resources::statefulset_rollout::{image_version, pod_version};
+use resources::version::{image_version, pod_version};
 use serde_json::Value;
 
 use super::Planner;

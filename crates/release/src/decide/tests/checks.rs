@@ -61,6 +61,8 @@ impl ReleaseRecord {
             let phase = target.percent();
             target.observed.check = Some(CheckView {
                 verdict,
+                when: None,
+                run: None,
                 revision: "new".into(),
                 step: phase.into(),
                 phase: Some(phase),

@@ -31,7 +31,7 @@ pub(super) fn change(
         }
         ReleaseVerb::Retry => {
             accept_foreign_change(target);
-            let answer = checks::failure(target).map(|it| CheckAnswer::Retry { since: it.since });
+            let answer = checks::retriable(target).map(|it| CheckAnswer::Retry { since: it.since });
             // Nothing is wrong with the objects then, so their specs stay.
             let identity = answer.as_ref().and(target.attempt()).map(|it| it.identity.clone());
             start(release, target, target.percent(), identity, ask.at);

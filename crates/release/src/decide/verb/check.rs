@@ -118,7 +118,7 @@ fn can_retry(release: &ReleaseRecord, target: &TargetRecord) -> bool {
     use ReasonCode::{ChangedSincePlan, HoldLost, InvalidManifest, LeakFound, WorkloadDeleted};
     match target.known_reason().map(|reason| reason.code) {
         _ if target.attempts.is_empty() => false,
-        _ if target.observed.foreign.is_some() => true,
+        _ if target.observed.foreign.is_some() || checks::retriable(target).is_some() => true,
         Some(
             ReasonCode::UnknownRelease | ReasonCode::CheckFailed | ReasonCode::RevisionRejected,
         ) => true,
@@ -148,7 +148,12 @@ pub(super) fn promotion(
         it.known_state() == ReleaseState::Waiting
             || (is_waived(it) && it.percent() >= release.phase())
     });
-    let goes_nowhere = !waits || release.next_phase().is_none();
+    // Whoever gets past one Job or approval has not seen the phase.
+    let waives_run = |it: &TargetRecord| {
+        is_waived(it) && it.observed.check.as_ref().is_some_and(|it| it.run.is_some())
+    };
+    let goes_nowhere =
+        !waits || release.targets.iter().any(waives_run) || release.next_phase().is_none();
     if goes_nowhere && request.to_phase.is_none() && release.targets.iter().any(is_waived) {
         return Ok(release.phase());
     }

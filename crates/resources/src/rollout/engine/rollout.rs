@@ -200,6 +200,7 @@ pub fn rollout_status(
         current_step_state: canary.map(|it| it.state.name().to_owned()).unwrap_or_default(),
         notices: kept.notices,
         slack_message: kept.slack_message,
+        notifications: kept.notifications,
         rest: kept.rest,
     }
     .with_details(&status.details)

@@ -34,7 +34,7 @@ pub struct TrafficEntry {
     /// The objects of customNetworkRefs.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub references: Vec<NetworkRef>,
-    /// The HTTPRoute's generation before the release changed it. A status of an older one is ignored.
+    /// The HTTPRoute's generation before the release. An older status is ignored.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub route_generation: Option<i64>,
     /// The same for the GRPCRoute.

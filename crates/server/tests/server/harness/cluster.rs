@@ -209,9 +209,7 @@ impl TestCluster {
             .filter(|pod| pod["metadata"]["deletionTimestamp"].is_null());
         staying
             .filter(|pod| {
-                resources::statefulset_rollout::pod_version(pod)
-                    .image
-                    .ends_with(&format!(":{version}"))
+                resources::version::pod_version(pod).image.ends_with(&format!(":{version}"))
             })
             .count()
     }

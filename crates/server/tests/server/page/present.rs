@@ -41,9 +41,7 @@ async fn crash_late(rig: &Rig, service: &str, kind: &str) -> ReleaseView {
     let crash = json!({"metadata": {"annotations": {"simcluster.sluice.dev/crash-after": "1s"}}});
     for pod in cluster.get("pods").await["items"].as_array().unwrap() {
         let name = pod["metadata"]["name"].as_str().unwrap();
-        if name.starts_with(service)
-            && resources::statefulset_rollout::pod_version(pod).version == "v2"
-        {
+        if name.starts_with(service) && resources::version::pod_version(pod).version == "v2" {
             cluster.send("PATCH", &format!("pods/{name}"), crash.clone()).await;
         }
     }

@@ -7,6 +7,7 @@
 {{- if and $prometheus.tokenSecret $prometheus.basicAuthSecret }}
 {{- fail "set only one of prometheus.tokenSecret and prometheus.basicAuthSecret" }}
 {{- end }}
+{{- $notifications := (.Values.notifications | default dict).existingSecret }}
 {{- $headers := list }}
 {{- range $name, $value := $prometheus.headers }}
 {{- /* Helm reads numbers as floats, and would print a tenant's long ID with an exponent. */}}
@@ -39,6 +40,7 @@
   (dict "secret" $prometheus.clientCertSecret "key" "tls.key" "path" "prometheus-client.key" "env" "SLUICE_PROMETHEUS_CLIENT_KEY")
   (dict "secret" .Values.caSecret "key" (.Values.caSecretKey | default "ca.crt") "path" "ca.crt" "env" "SLUICE_CA_FILE")
   (dict "secret" .Values.callback.existingSecret "key" "secret" "path" "callback-secret" "env" "SLUICE_BEDROCK_SECRET_FILE")
+  (dict "secret" $notifications "key" "secret" "path" "notify-secret" "env" "SLUICE_NOTIFY_SECRET_FILE")
 }}
 {{- if .secret }}
 {{- $files = append $files (dict "secret" (dict "name" .secret "items" (list (pick . "key" "path")))) }}
@@ -55,6 +57,19 @@
 {{- $volumes = append $volumes (dict "name" "secrets" "projected" (dict "sources" $files)) }}
 {{- $mounts = append $mounts (dict "name" "secrets" "mountPath" "/etc/sluice/secrets" "readOnly" true) }}
 {{- end }}
+{{- $annotations := .Values.podAnnotations | default dict }}
+{{- with .Values.metricProviders }}
+{{- /* The file comes from the Pod itself, so a change restarts the operator, which reads it once. */}}
+{{- $annotations = merge (dict "sluice.dev/metric-providers" (toJson .)) $annotations }}
+{{- $item := dict "path" "providers.yaml" "fieldRef" (dict "fieldPath" "metadata.annotations['sluice.dev/metric-providers']") }}
+{{- $volumes = append $volumes (dict "name" "settings" "downwardAPI" (dict "items" (list $item))) }}
+{{- $mounts = append $mounts (dict "name" "settings" "mountPath" "/etc/sluice/settings" "readOnly" true) }}
+{{- $_ := set $env "SLUICE_METRIC_PROVIDERS" "/etc/sluice/settings/providers.yaml" }}
+{{- end }}
+{{- with .Values.metricProvidersSecret }}
+{{- $volumes = append $volumes (dict "name" "providers" "secret" (dict "secretName" .)) }}
+{{- $mounts = append $mounts (dict "name" "providers" "mountPath" "/etc/sluice/providers" "readOnly" true) }}
+{{- end }}
 apiVersion: apps/v1
 kind: Deployment
 metadata: {{- include "sluice.metadata" (list $ "operator" (include "sluice.fullname" .)) | nindent 2 }}
@@ -68,7 +83,7 @@ spec:
   template:
     metadata:
       labels: {{- include "sluice.labels" (list $ "operator" .Values.podLabels) | nindent 8 }}
-      {{- with .Values.podAnnotations }}
+      {{- with $annotations }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
@@ -98,6 +113,11 @@ spec:
         {{- with .Values.extraArgs }}{{ toYaml . | nindent 8 }}{{ end }}
         env:
         {{- include "sluice.env" $env | trim | nindent 8 }}
+        {{- with $notifications }}
+        - name: SLUICE_NOTIFY_URL
+          valueFrom:
+            secretKeyRef: {name: {{ quote . }}, key: url}
+        {{- end }}
         {{- with .Values.extraEnv }}{{ toYaml . | nindent 8 }}{{ end }}
         ports:
         - {name: metrics, containerPort: 8080, protocol: TCP}

@@ -27,6 +27,14 @@ rules: {{- toYaml $generated.clusterRules | nindent 0 }}
   verbs: {{ toJson $generated.customVerbs }}
 {{- end }}
 {{- end }}
+{{- with .Values.checks }}
+{{- if .jobs }}
+{{- toYaml $generated.jobRules | nindent 0 }}
+{{- end }}
+{{- if .secrets }}
+{{- toYaml $generated.secretRules | nindent 0 }}
+{{- end }}
+{{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

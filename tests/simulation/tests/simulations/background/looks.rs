@@ -11,10 +11,10 @@ use axum::response::IntoResponse;
 use controller::{ControllerSettings, Integrations};
 use fakeservices::Services;
 use http::StatusCode;
-use sources::{Sources, Urls};
 use serde_json::{Value, json};
 use simulation::services::integrations;
 use simulation::{Harness, in_virtual_time, wait_for};
+use sources::{Hooks, Sources};
 
 use super::consul::{operator, patch};
 use super::outside::{status, until_done};
@@ -296,9 +296,9 @@ fn the_breaches_of_a_url_add_up_over_restarts() {
             counted.fetch_add(1, Ordering::Relaxed);
             std::future::ready(StatusCode::PRECONDITION_FAILED)
         }));
-        let urls = Some(Urls::new(client, vec!["smoke.invalid".parse().unwrap()]));
+        let hooks = Some(Hooks::new(client, vec!["smoke.invalid".parse().unwrap()]));
         let integrations = Integrations {
-            checks: Sources { urls, ..Sources::default() },
+            checks: Sources { hooks, ..Sources::default() },
             ..Integrations::default()
         };
         let start = |name: &str| {

@@ -10,6 +10,8 @@ fn install(only: Option<&str>) -> Install {
         crds: only.is_none(),
         traffic_routing: false,
         istio: false,
+        check_jobs: false,
+        check_secrets: false,
         custom_kinds: Vec::new(),
     }
 }

@@ -1,7 +1,7 @@
 //! The [checks](crate::checks) of a Rollout's steps. Every way forward asks [`holds_step`] first.
 
 use super::{change, health, release, step, traffic};
-use crate::analysis::Verdict;
+use crate::analysis::{Verdict, When};
 use crate::checks::{CheckStatus, Release};
 use crate::front::rollout::cause::{Awaited, StepActivity};
 use crate::front::rollout::{
@@ -17,6 +17,16 @@ pub(crate) fn open<'a>(cx: &'a Reconcile<'_>) -> Option<&'a CheckStatus> {
 /// Whether the step may not end yet.
 pub(super) fn holds_step(cx: &Reconcile<'_>) -> bool {
     open(cx).is_some_and(|check| !check.is_cleared_in(cx.world.status.check.as_ref()))
+}
+
+/// Whether the step's Pods may not get its share of the traffic yet.
+pub(crate) fn holds_traffic(cx: &Reconcile<'_>) -> bool {
+    open(cx).is_some_and(CheckStatus::holds_traffic)
+}
+
+/// Whether the release may not end yet, although its last step may.
+pub(super) fn holds_release(cx: &Reconcile<'_>) -> bool {
+    open(cx).is_some_and(|check| check.awaits_last_checks(&cx.world.checks))
 }
 
 /// Whether the template is one that ran before.
@@ -82,12 +92,17 @@ pub(super) fn follow(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
         return;
     }
     cx.checking = true;
-    if holds_step(cx) {
+    if holds_step(cx) || (holds_release(cx) && is_at(cx, StepState::Completed)) {
         defer_forced_step(cx);
     }
     let Some(index) = cx.status.canary.as_ref().map(|canary| canary.current_step) else { return };
     let planned = cx.step(index).filter(|_| !change::is_plan_pending(cx));
-    let entered = planned.filter(|_| open(cx).is_none_or(|check| check.watch.step != index));
+    let is_last = index >= cx.step_count();
+    // A new plan can add steps after what was the last.
+    let is_behind = |check: &CheckStatus| {
+        check.watch.step != index || (check.watch.when == When::AfterRelease && !is_last)
+    };
+    let entered = planned.filter(|_| open(cx).is_none_or(is_behind));
     if open(cx).is_none() {
         let Some(release) = checked(cx, workload).filter(|_| planned.is_some()) else { return };
         let previous = cx.status.check.as_ref();
@@ -96,10 +111,13 @@ pub(super) fn follow(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
     } else if let Some(check) = cx.status.check.as_mut().filter(|_| entered.is_some()) {
         check.enter(index, request, now);
     }
-    let reached = release::has_reached(cx, index)
+    let has_pods = release::has_reached(cx, index) && !health::are_starting(cx, workload);
+    let reached = has_pods
         && traffic::is_reached(cx, workload, index)
-        && traffic::shared::is_in_effect(cx, workload, index)
-        && !health::are_starting(cx, workload);
+        && traffic::shared::is_in_effect(cx, workload, index);
+    let can_be_called = has_pods && traffic::canary_wait(cx, workload, index).is_none();
+    let is_over =
+        planned.is_some() && is_last && is_at(cx, StepState::StepReady) && !holds_step(cx);
     let routing = traffic::for_checks(cx, workload, index);
     let Some(mut check) = cx.status.check.take() else { return };
     if !workload.pod_template_hash.is_empty() {
@@ -126,10 +144,18 @@ pub(super) fn follow(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) {
     }
     check.set_awaits_approval(planned.is_some_and(|step| awaits_approval(cx, index, step)));
     check.follow(checks, now);
+    if is_over && has_pods && !check.holds_step() {
+        check.begin_last_checks(checks, now);
+    }
+    check.schedule(checks, can_be_called, now);
     if planned.is_some_and(|step| step.pause == Pause::Approval) {
         check.settle();
     }
     cx.status.check = Some(check);
+}
+
+fn is_at(cx: &Reconcile<'_>, state: StepState) -> bool {
+    cx.status.canary.as_ref().is_some_and(|canary| canary.state == state)
 }
 
 /// Whoever approves or jumps before the verdict relies on the checks.
@@ -189,7 +215,8 @@ pub(super) fn hold_pods(
     index: u32,
 ) -> Option<Flow> {
     let check = open(cx).filter(|check| check.holds_pods())?;
-    let (first_look, reached) = (check.verdict == Verdict::Watching, check.watch.reached_at);
+    let first_look = check.verdict == Verdict::Watching && check.watch.when != When::BeforeRelease;
+    let reached = check.watch.reached_at;
     step::set_activity(cx, index, StepActivity::Checking);
     // The deadline stands still only if nothing but the checks is amiss.
     if !health::holds(cx, workload) && reached.is_none() && health::are_down(cx, workload) {

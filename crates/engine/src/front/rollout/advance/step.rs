@@ -44,6 +44,14 @@ pub(super) fn next(cx: &mut Reconcile<'_>, workload: &WorkloadSummary) -> Flow {
             cx.notify(EventReason::Progressing, false, text);
             enter(cx, StepState::StepTrafficRouting)
         }
+        StepState::StepTrafficRouting if check::holds_traffic(cx) => {
+            let flow = traffic::await_canary(cx, workload, index);
+            let activity =
+                if flow.is_some() { StepActivity::Routing } else { StepActivity::Checking };
+            set_activity(cx, index, activity);
+            health::holds(cx, workload);
+            release::sync(cx, workload).or(flow).unwrap_or(Flow::Rest)
+        }
         StepState::StepTrafficRouting => {
             let own = traffic::reach(cx, workload, index);
             let Some(flow) = own.or_else(|| shared::reach(cx, workload, index)) else {
@@ -195,7 +203,7 @@ fn ready(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> Flow
         set_activity(cx, index, StepActivity::Approved);
         return flow;
     }
-    if check::holds_step(cx) {
+    if check::holds_step(cx) || (index >= cx.step_count() && check::holds_release(cx)) {
         set_activity(cx, index, StepActivity::Checking);
         return Flow::Rest;
     }

@@ -38,7 +38,7 @@ pub(super) fn report(cx: &mut Report<'_>) {
             cx.notify(event, false, new.message.clone());
         }
     }
-    if let Some(notice) = checks::notice(old.check.as_ref(), new.check.as_ref()) {
+    for notice in checks::notices(old.check.as_ref(), new.check.as_ref()) {
         cx.send(notice);
     }
     let blocked = |status: &Status| status.condition(ConditionKind::Blocked).cloned();

@@ -20,7 +20,7 @@ pub(super) use ending::{after_rollback, before_hand_back, withdraw};
 pub(crate) use guard::{is_ours, problem};
 pub(super) use guard::{propose, protect};
 pub(super) use share::{is_in_effect, record};
-pub(super) use step::{is_reached, keep, prepare, reach};
+pub(super) use step::{await_canary, canary_wait, is_reached, keep, prepare, reach};
 
 use crate::front::rollout::cause::Awaited;
 use crate::front::rollout::{Flow, Reconcile};

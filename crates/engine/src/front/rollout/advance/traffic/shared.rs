@@ -35,8 +35,10 @@ fn wanted(cx: &Reconcile<'_>, shared: &Shared) -> Option<Membership> {
     let canary = cx.status.canary.as_ref()?;
     let has_pods = (canary.current_step > 1 || canary.state > StepState::StepUpgrade)
         && plan::new_pods(cx, workload, canary.current_step) > 0;
+    let named = cx.status.shared.as_ref().and_then(|it| it.revision.as_ref());
+    let is_allowed = !check::holds_traffic(cx) || named == Some(&workload.pod_template_hash);
     let revision = Some(workload.pod_template_hash.clone())
-        .filter(|it| has_pods && !it.is_empty() && is_admitted(cx, shared));
+        .filter(|it| has_pods && is_allowed && !it.is_empty() && is_admitted(cx, shared));
     Some(Membership { name: shared.name.clone(), revision, ..Membership::default() })
 }
 

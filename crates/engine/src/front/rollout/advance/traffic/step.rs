@@ -2,7 +2,7 @@
 
 use super::plan::{self, kept_pods, new_pods, planned, wanted};
 use super::{ending, is_in_effect, problem, stable_pods, superseded, wait_for};
-use crate::front::rollout::advance::{health, release};
+use crate::front::rollout::advance::{check, health, release};
 use crate::front::rollout::cause::Awaited;
 use crate::front::rollout::{Flow, Reconcile, WorkloadSummary};
 use crate::traffic::{CanaryPods, RoutingWait, Split, can_carry_all, can_pin};
@@ -82,6 +82,29 @@ pub(super) fn limit(cx: &mut Reconcile<'_>) {
     cx.routes.limit(planned);
 }
 
+/// What the step's canary Service lacks before a check can call the new Pods through it.
+pub(crate) fn canary_wait(
+    cx: &Reconcile<'_>,
+    workload: &WorkloadSummary,
+    index: u32,
+) -> Option<RoutingWait> {
+    let previews = plan::has_preview(cx) && planned(cx, index).is_none();
+    let has_canary = wanted(cx, workload, index).is_some() || previews;
+    let last_ready = workload.updated_pods.pods.iter().filter_map(|pod| pod.ready_since).max();
+    cx.routes.canary_wait(&workload.pod_template_hash, last_ready).filter(|_| has_canary)
+}
+
+/// Waits for that; `None` once the Service leads to them.
+pub(crate) fn await_canary(
+    cx: &mut Reconcile<'_>,
+    workload: &WorkloadSummary,
+    index: u32,
+) -> Option<Flow> {
+    let has_begun = check::open(cx).is_some_and(|it| it.awaited_run().is_some());
+    let wait = canary_wait(cx, workload, index).filter(|_| !has_begun)?;
+    Some(wait_for(cx, wait))
+}
+
 /// Sends the step's share to its Pods; `None` once that is in effect.
 pub(crate) fn reach(
     cx: &mut Reconcile<'_>,
@@ -105,6 +128,12 @@ fn open(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32) -> Optio
 /// Like [`reach`], but holds nothing up: for a step that is past its routing, and whose canary was down or whose
 /// approval came early.
 pub(crate) fn keep(cx: &mut Reconcile<'_>, workload: &WorkloadSummary, index: u32) {
+    if check::holds_traffic(cx) {
+        if let Some(RoutingWait::Endpoint(at)) = canary_wait(cx, workload, index) {
+            cx.wake_at(Some(at));
+        }
+        return;
+    }
     let had_share = cx.routes.routing().split == Some(Split::CLOSED);
     if ((had_share && !would_overload(cx, workload, index)) || release::has_reached(cx, index))
         && let Some(RoutingWait::Endpoint(at)) = open(cx, workload, index)

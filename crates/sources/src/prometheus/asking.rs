@@ -1,15 +1,16 @@
-//! What one check asks its provider at one look.
+//! What one check asks Prometheus at one look.
 
 use std::collections::BTreeSet;
 
 use engine::analysis::{Answer, Check, Parts, Pod, Query, Series};
 use futures::future::try_join;
 
+use super::infinite::ByPod;
+use super::promql;
+use super::requests::Requests;
 use crate::history::{CheckHistory, QueryHistory, Samples};
-use crate::infinite::ByPod;
-use crate::provider::Range;
 use crate::question::Question;
-use crate::requests::Requests;
+use crate::range::Range;
 
 /// What one query may cost at one look, as long as its window alone needs no more.
 const REQUESTS: usize = 10;
@@ -28,7 +29,7 @@ impl Asking<'_> {
     /// The error is the answer of the request that failed.
     pub(crate) async fn answer(&self, history: &mut CheckHistory) -> Result<Answer, Answer> {
         let Question { step, at, .. } = self.question;
-        let (text, has_started) = (self.requests.provider.text(self.query), at >= step.started_at);
+        let (text, has_started) = (promql::text(self.query), at >= step.started_at);
         let samples = if has_started && self.check.is_comparison() {
             self.with_history(&text, &step.pods, &mut history.value).await?
         } else {
@@ -59,7 +60,7 @@ impl Asking<'_> {
             self.with_history(denominator, sample, &mut history.denominator).await.map_err(of_part)
         };
         let unlabelled = async {
-            let Some(text) = self.requests.provider.unlabelled(self.query) else { return Ok(None) };
+            let Some(text) = promql::unlabelled(self.query) else { return Ok(None) };
             match self.with_history(&text, sample, &mut history.unlabelled).await.map_err(of_part) {
                 // Sluice wrote this query, so the check's author could not correct it.
                 Err(Answer::BadQuery(_)) => Ok(None),
@@ -131,8 +132,7 @@ impl Asking<'_> {
         let of_missing = if missing.is_empty() { Vec::new() } else { self.queries(text, missing) };
         let of_all = self.queries(text, &pods);
         let whole = Range { start: before.start, ..window };
-        let length = whole.end.duration_since(whole.start).as_secs() / whole.step.as_secs();
-        if of_missing.len() + of_all.len() <= REQUESTS || length >= LONGEST_RANGE {
+        if of_missing.len() + of_all.len() <= REQUESTS || whole.length() >= LONGEST_RANGE {
             let earlier = requests.samples(&of_missing, before);
             return try_join(earlier, requests.samples(&of_all, window)).await;
         }
@@ -148,7 +148,7 @@ impl Asking<'_> {
 
     fn queries(&self, text: &str, pods: &[Pod]) -> Vec<String> {
         let Question { variables, spec, .. } = self.question;
-        self.requests.provider.expand(variables, spec, self.query, text, pods)
+        promql::expand(variables, spec, self.query, text, pods)
     }
 }
 

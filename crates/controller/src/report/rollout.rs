@@ -1,4 +1,4 @@
-//! Describes a `Rollout` for Slack.
+//! Describes a `Rollout`.
 
 use std::collections::BTreeSet;
 
@@ -10,18 +10,23 @@ use objects::Key;
 use resources::canonical::fingerprint;
 use resources::progress::RolloutProgress;
 use resources::slack::Subscription;
-use resources::statefulset_rollout::pod_version;
+use resources::version::pod_version;
 use serde_json::json;
 use slack::{MovingPod, Observation, Report, ReportState};
 use view::Summary;
 use view::pod::PodHealth;
 use view::state::RolloutState;
 
-use super::{Task, checks, count, rejected, replaced_version};
+use super::{Reporter, checks, count, rejected, replaced_version};
 
-pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Option<Observation> {
-    let caches = &task.context.triggers.caches;
-    let observed = cluster::observe::rollout::observe(caches, key, &task.context.settings.rollout)?;
+pub(super) fn observe(
+    reporter: &Reporter<'_>,
+    key: &Key,
+    subscription: Option<Subscription>,
+) -> Option<Observation> {
+    let caches = &reporter.context.triggers.caches;
+    let observed =
+        cluster::observe::rollout::observe(caches, key, &reporter.context.settings.rollout)?;
     let World { rollout, workload, .. } = &observed.world;
     let status = RolloutProgress::of(&observed.rollout);
     if matches!(status.known_phase()?, Phase::Disabling | Phase::Disabled) {
@@ -40,7 +45,7 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
     // Without the workload, because a message follows the status and never runs ahead of it.
     let summary = Summary::of_rollout(&observed.rollout, None, None);
     let (state, reason) = state(&summary, &status)?;
-    let now = task.context.clock.now();
+    let now = reporter.context.clock.now();
     // A new template ends a rollback even if Pods have yet to go back.
     if state == ReportState::RolledBack && !summary.holds_rejected() && !workload.is_at(revision) {
         return Some(Observation::Closed("The template changed during the rollback."));
@@ -86,9 +91,9 @@ pub(super) fn observe(task: &Task, key: &Key, subscription: Subscription) -> Opt
             .map(|pod| moving(pod, is_updated(pod), now))
             .collect(),
         checks: checks::lines(status.check.as_ref(), revision, state),
-        retried_at: checks::retried_at(status.check.as_ref()),
+        retried_at: checks::retried_at(status.check.as_ref(), state),
         at: if state.is_final() { since } else { now },
-        ..task.report(&observed.rollout.metadata, subscription)
+        ..reporter.report(&observed.rollout.metadata, subscription)
     })))
 }
 
@@ -114,7 +119,10 @@ fn state(summary: &Summary, status: &RolloutProgress) -> Option<(ReportState, St
             (ReportState::Done, String::new())
         }
         (Reason::Completed, ..) => (ReportState::RolledBack, message(ConditionKind::RolledBack)),
-        (_, _, Some(state)) => (state, message(ConditionKind::Blocked)),
+        (_, None, Some(state @ ReportState::AwaitingApproval)) => (state, command("approve")),
+        (_, _, Some(state)) if state != ReportState::AwaitingApproval => {
+            (state, message(ConditionKind::Blocked))
+        }
         (_, Some(condition), _) => (ReportState::Blocked, condition.message.clone()),
         (Reason::Cancelling, ..) => (ReportState::RollingBack, message(ConditionKind::RolledBack)),
         (Reason::Paused, ..) => (ReportState::Paused, command("resume")),

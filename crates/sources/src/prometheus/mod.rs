@@ -1,4 +1,10 @@
-//! Single requests to Prometheus.
+//! The metric provider Prometheus, and its single requests.
+
+mod asking;
+pub(crate) mod body;
+mod infinite;
+pub mod promql;
+mod requests;
 
 use std::str::FromStr;
 use std::sync::Arc;
@@ -6,19 +12,23 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use engine::analysis::{Answer, Pod, Query, Spec, Variables};
-use futures::future::BoxFuture;
+use engine::analysis::{Answer, Check, Language, Query};
+use futures::future::{BoxFuture, join_all};
 use http::header::{AUTHORIZATION, CONTENT_TYPE};
 use http::{HeaderName, HeaderValue, Request, StatusCode};
 use outbound::{Client, Secret};
 use tokio::sync::Semaphore;
 use url::{Url, form_urlencoded};
 
-use crate::body::parse_without;
-use crate::provider::{MetricProvider, Range};
+use self::asking::Asking;
+use self::body::parse_without;
+use self::requests::Requests;
+use crate::provider::{Asked, MetricProvider};
+use crate::question::Question;
+use crate::range::Range;
 use crate::secrets::Secrets;
 
-pub(crate) const TIMEOUT: Duration = Duration::from_secs(15);
+const TIMEOUT: Duration = Duration::from_secs(15);
 /// Many times the answer for 200 Pods.
 const LARGEST_ANSWER: usize = 4 << 20;
 /// Prometheus runs 20 queries at once by default, and others need it too.
@@ -38,6 +48,8 @@ pub struct Prometheus {
     pub credentials: Option<Credentials>,
     /// Sent with each request.
     pub headers: Vec<Header>,
+    /// Its name in `--metric-providers`; `None` if it comes from `--prometheus-url`.
+    pub name: Option<String>,
 }
 
 /// What goes in the header `Authorization`.
@@ -66,6 +78,21 @@ impl Prometheus {
             is_strict: Arc::default(),
             credentials: None,
             headers: Vec::new(),
+            name: None,
+        }
+    }
+
+    /// Sends one query, for a rollout in `namespace`.
+    pub async fn query_range(&self, namespace: &str, query: &str, range: Range) -> Answer {
+        let _permit = self.permits.acquire().await;
+        self.ask(namespace, query, range).await.unwrap_or_else(Answer::Unreachable)
+    }
+
+    /// Where its `url` or its `header` is set, for remedies.
+    fn setting(&self, what: &str) -> String {
+        match &self.name {
+            Some(name) => format!("the {what} of the metric provider {name}"),
+            None => format!("--prometheus-{what}"),
         }
     }
 
@@ -80,13 +107,13 @@ impl Prometheus {
         if !self.is_strict.load(Ordering::Relaxed) {
             let reply = self.send(namespace, format!("{form}&{PARTIAL_RESPONSE}=false")).await?;
             if !reply.refuses(PARTIAL_RESPONSE) {
-                return reply.read();
+                return reply.read(self);
             }
         }
         let reply = self.send(namespace, form).await?;
         // Only a success shows that the parameter was at fault, and not a query with that word in it.
         self.is_strict.fetch_or(reply.status.is_success(), Ordering::Relaxed);
-        reply.read()
+        reply.read(self)
     }
 
     async fn send(&self, namespace: &str, form: String) -> Result<Reply, String> {
@@ -111,34 +138,31 @@ impl Prometheus {
 }
 
 impl MetricProvider for Prometheus {
-    fn text(&self, query: &Query) -> String {
-        query.text()
+    fn speaks(&self, language: &Language) -> bool {
+        *language == Language::PromQl
     }
 
-    fn unlabelled(&self, query: &Query) -> Option<String> {
-        query.unlabelled()
+    fn queries(&self, question: Question<'_>, check: &Check, query: &Query) -> Vec<String> {
+        let Question { variables, spec, step, .. } = question;
+        let earlier = if check.is_comparison() { step.earlier_pods() } else { Vec::new() };
+        let pods = [step.pods.clone(), earlier].concat();
+        promql::expand(variables, spec, query, &promql::text(query), &pods)
     }
 
-    fn expand(
-        &self,
-        variables: &Variables<'_>,
-        spec: &Spec,
-        query: &Query,
-        text: &str,
-        pods: &[Pod],
-    ) -> Vec<String> {
-        variables.queries(spec, query, text, pods)
-    }
-
-    fn query_range<'a>(
+    fn answers<'a>(
         &'a self,
-        namespace: &'a str,
-        query: &'a str,
-        range: Range,
-    ) -> BoxFuture<'a, Answer> {
+        question: Question<'a>,
+        window: Range,
+        asked: Vec<Asked<'a>>,
+    ) -> BoxFuture<'a, Vec<Answer>> {
         Box::pin(async move {
-            let _permit = self.permits.acquire().await;
-            self.ask(namespace, query, range).await.unwrap_or_else(Answer::Unreachable)
+            let requests = &Requests::new(self, question.variables.namespace);
+            let all = asked.into_iter().map(|Asked { check, query, history }| async move {
+                let (Ok(answer) | Err(answer)) =
+                    Asking { requests, question, window, check, query }.answer(history).await;
+                answer
+            });
+            join_all(all).await
         })
     }
 }
@@ -156,27 +180,28 @@ impl Reply {
             && String::from_utf8_lossy(&self.body).contains(parameter)
     }
 
-    fn read(self) -> Result<Answer, String> {
+    fn read(self, server: &Prometheus) -> Result<Answer, String> {
         let Self { status, body, secrets } = self;
         let words = match parse_without(&body, &secrets) {
             answer if status.is_success() => {
-                return answer.map_err(|error| format!("{error}; check --prometheus-url"));
+                return answer.map_err(|error| format!("{error}; check {}", server.setting("url")));
             }
             Ok(answer @ Answer::BadQuery(_)) => return Ok(answer),
             Ok(Answer::Unreachable(words)) => words,
             _ => secrets.excerpt(&String::from_utf8_lossy(&body)),
         };
-        let why = refusal(status, &words);
+        let why = refusal(server, status, &words);
         if matches!(status.as_u16(), 400 | 422) { Ok(Answer::BadQuery(why)) } else { Err(why) }
     }
 }
 
-fn refusal(status: StatusCode, words: &str) -> String {
+fn refusal(server: &Prometheus, status: StatusCode, words: &str) -> String {
+    let (url, header) = (server.setting("url"), server.setting("header"));
     let remedy = match status.as_u16() {
-        300..=399 => "; redirects are not followed, so put the final address in --prometheus-url",
-        401 | 403 => "; check the credentials and --prometheus-header",
-        404 | 405 => "; check the path in --prometheus-url",
-        _ => "",
+        300..=399 => format!("; redirects are not followed, so put the final address in {url}"),
+        401 | 403 => format!("; check the credentials and {header}"),
+        404 | 405 => format!("; check the path in {url}"),
+        _ => String::new(),
     };
     format!("the answer is {} {words:?}{remedy}", status.as_u16())
 }

@@ -1,6 +1,6 @@
-//! Describes the checks of either resource for Slack.
+//! Describes the checks of either resource.
 
-use engine::analysis::{CheckResult, Number, Verdict};
+use engine::analysis::{self, CheckResult, Number, Verdict};
 use engine::checks::CheckStatus;
 use engine::reason::Reason;
 use jiff::Timestamp;
@@ -21,12 +21,23 @@ pub(super) fn alert(summary: &Summary) -> Option<ReportState> {
     if check.has_failed() {
         return Some(ReportState::CheckFailed);
     }
-    let lasts = check.wanted().is_some() && check.inconclusive_looks >= LASTING_LOOKS;
+    // Only once a look has taken it in, because the conditions that explain it follow the looks.
+    let awaited = check.awaited_run().map(|it| it.result.reason);
+    let awaited = awaited.filter(|why| check.checks.iter().any(|it| it.result.reason == *why));
+    if check.wanted().is_some() && awaited == Some(analysis::Reason::AwaitingApproval) {
+        return Some(ReportState::AwaitingApproval);
+    }
+    let is_unknown = awaited == Some(analysis::Reason::OutcomeUnknown);
+    let lasts =
+        check.wanted().is_some() && (check.inconclusive_looks >= LASTING_LOOKS || is_unknown);
     lasts.then_some(ReportState::CheckInconclusive)
 }
 
-pub(super) fn retried_at(check: Option<&CheckStatus>) -> Option<Timestamp> {
-    check.filter(|it| it.is_open())?.watch.retried_at
+pub(super) fn retried_at(check: Option<&CheckStatus>, state: ReportState) -> Option<Timestamp> {
+    let check = check.filter(|it| it.is_open())?;
+    // A step can wait for a person more than once.
+    let approval = check.awaited_approval().filter(|_| state == ReportState::AwaitingApproval);
+    approval.map(|run| run.since).or(check.watch.retried_at)
 }
 
 /// A line for each check, unless they are left from another release than that of `revision`.
@@ -41,7 +52,19 @@ pub(super) fn lines(
             || it.watch.revision == revision
             || (goes_back && it.verdict == Verdict::Failed)
     });
-    check.iter().flat_map(|it| &it.checks).map(|it| line(&it.result)).collect()
+    check.map(results).unwrap_or_default().iter().map(line).collect()
+}
+
+/// The rows wait for the next look after each change, but the runs are known at once.
+fn results(check: &CheckStatus) -> Vec<CheckResult> {
+    let mut all = Vec::from_iter(check.checks.iter().map(|it| it.result.clone()));
+    for run in check.run_results().into_iter().filter(|_| check.is_open() && check.at.is_none()) {
+        match all.iter_mut().find(|it| it.name == run.name) {
+            Some(row) => *row = run,
+            None => all.push(run),
+        }
+    }
+    all
 }
 
 fn line(result: &CheckResult) -> CheckLine {
@@ -55,11 +78,25 @@ fn line(result: &CheckResult) -> CheckLine {
         numbers.iter().filter_map(|(what, it)| Some(format!("{what} {}", written((*it)?))));
     let numbers = Vec::from_iter(numbers).join(", ");
     let detail = match (result.verdict, result.reason.name()) {
+        _ if is_of_run(result) => {
+            result.message.strip_prefix(&result.name).unwrap_or(&result.message).trim().to_owned()
+        }
         (Verdict::Passed | Verdict::Watching, _) => numbers,
         (_, reason) if numbers.is_empty() => reason.to_owned(),
         (_, reason) => format!("{reason}: {numbers}"),
     };
     CheckLine { name: result.name.clone(), verdict: result.verdict.name().to_owned(), detail }
+}
+
+/// A Job, a hook or an approval has words instead of numbers.
+fn is_of_run(result: &CheckResult) -> bool {
+    use engine::analysis::Reason::{
+        AwaitingApproval, Breached, CannotStart, JobFailed, OutcomeUnknown, Running,
+    };
+    matches!(
+        result.reason,
+        Running | AwaitingApproval | Breached | JobFailed | CannotStart | OutcomeUnknown
+    )
 }
 
 #[cfg(test)]

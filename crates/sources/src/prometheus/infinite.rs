@@ -7,7 +7,7 @@ use std::iter::successors;
 use engine::analysis::{Pod, Series};
 use jiff::{SignedDuration, Timestamp};
 
-use crate::provider::Range;
+use crate::range::Range;
 
 /// A Pod's name, or `None` for the whole service, and a time.
 pub(crate) type SampleKey = (Option<String>, Timestamp);

@@ -1,4 +1,4 @@
-//! Describes a `StatefulsetRollout` for Slack.
+//! Describes a `StatefulsetRollout`.
 
 use engine::analysis::Verdict;
 use engine::front::statefulset_rollout::ConditionKind;
@@ -13,19 +13,19 @@ use slack::{MovingPod, Observation, Report, ReportState};
 use view::Summary;
 use view::state::RolloutState;
 
-use super::{Task, checks, count, rejected, replaced_version};
+use super::{Reporter, checks, count, rejected, replaced_version};
 
 /// A shorter block, such as a node's drain, is not worth an alert.
 const LASTING: SignedDuration = SignedDuration::from_mins(1);
 
 /// `reported` is the generation that the open message is about.
 pub(super) fn observe(
-    task: &Task,
+    reporter: &Reporter<'_>,
     key: &Key,
-    subscription: Subscription,
+    subscription: Option<Subscription>,
     reported: &mut Option<i64>,
 ) -> Option<Observation> {
-    let (resource, status) = task.context.triggers.caches.with_latest_status(key)?;
+    let (resource, status) = reporter.context.triggers.caches.with_latest_status(key)?;
     let meta = &resource.metadata;
     // The spec can change right after a result. That result still belongs to the open message.
     let generation = status.observed_generation;
@@ -39,7 +39,7 @@ pub(super) fn observe(
     let identity = status.identity.as_deref().unwrap_or_default();
     let identity = json!([meta.uid, template, status.percent, identity]);
     let summary = Summary::of_statefulset_status(&resource, &status);
-    let state = state(&summary, task.context.clock.now())?;
+    let state = state(&summary, reporter.context.clock.now())?;
     let old = status.pods.iter().filter(|pod| {
         matches!(pod.known_state(), Some(PodState::Old | PodState::OldUnready | PodState::Evicting))
     });
@@ -56,7 +56,16 @@ pub(super) fn observe(
     let continues = is_sent_back_by_check(&status)
         || summary.holds_rejected()
         || (status.rejected.is_some() && state == ReportState::RolledBack);
-    let reason = if state == ReportState::Done { String::new() } else { status.message.clone() };
+    let reason = match state {
+        ReportState::Done => String::new(),
+        ReportState::AwaitingApproval => {
+            format!(
+                "To continue: `sluice approve statefulsetrollout/{} -n {}`",
+                key.name, key.namespace
+            )
+        }
+        _ => status.message.clone(),
+    };
     Some(Observation::Report(Box::new(Report {
         rollout: (current && !continues).then(|| fingerprint(&identity)),
         state,
@@ -71,11 +80,11 @@ pub(super) fn observe(
             status.update_revision.as_deref().unwrap_or_default(),
             state,
         ),
-        retried_at: checks::retried_at(status.check.as_ref()),
+        retried_at: checks::retried_at(status.check.as_ref(), state),
         at: at.or(status.last_updated)?,
         to,
         reason: rejected::explain(reason, state, status.rejected.as_ref()),
-        ..task.report(meta, subscription)
+        ..reporter.report(meta, subscription)
     })))
 }
 

@@ -7,19 +7,20 @@ use engine::analysis::Answer;
 use futures::future::try_join_all;
 use tokio::sync::OnceCell;
 
+use super::Prometheus;
 use crate::history::Samples;
-use crate::provider::{MetricProvider, Range};
+use crate::range::Range;
 
 type SharedAnswer = Arc<OnceCell<Answer>>;
 
 pub(crate) struct Requests<'a> {
-    pub(crate) provider: &'a dyn MetricProvider,
+    provider: &'a Prometheus,
     namespace: &'a str,
     sent: Mutex<BTreeMap<(String, Range), SharedAnswer>>,
 }
 
 impl<'a> Requests<'a> {
-    pub(crate) fn new(provider: &'a dyn MetricProvider, namespace: &'a str) -> Self {
+    pub(crate) fn new(provider: &'a Prometheus, namespace: &'a str) -> Self {
         Self { provider, namespace, sent: Mutex::default() }
     }
 
