@@ -29,6 +29,14 @@ async fn expect_held(stage: &mut Stage, reason: &str) {
     assert_eq!(stage.outside.scene().await, "0 new, 0 live");
 }
 
+async fn expect_second_run_after_retry(stage: &mut Stage) {
+    assert_eq!(stage.log(), [MIGRATE]);
+    set(stage, Program::Succeeds);
+    stage.retry().await;
+    stage.until_over(2).await;
+    assert_eq!(stage.log(), [MIGRATE; 2]);
+}
+
 #[test]
 fn a_failure_shows_its_log_and_only_a_retry_runs_the_job_again() {
     for kind in KINDS {
@@ -42,11 +50,7 @@ fn a_failure_shows_its_log_and_only_a_retry_runs_the_job_again() {
             );
             stage.restart().await;
             expect_held(&mut stage, "JobFailed").await;
-            assert_eq!(stage.log(), [MIGRATE]);
-            set(&stage, Program::Succeeds);
-            stage.retry().await;
-            stage.until_over(2).await;
-            assert_eq!(stage.log(), [MIGRATE; 2]);
+            expect_second_run_after_retry(&mut stage).await;
         });
     }
 }
@@ -117,11 +121,7 @@ fn a_job_that_is_gone_before_its_result_waits_for_a_person() {
             stage.outside.state().jobs.clear();
             stage.restart().await;
             expect_held(&mut stage, "OutcomeUnknown").await;
-            assert_eq!(stage.log(), [MIGRATE]);
-            set(&stage, Program::Succeeds);
-            stage.retry().await;
-            stage.until_over(2).await;
-            assert_eq!(stage.log(), [MIGRATE; 2]);
+            expect_second_run_after_retry(&mut stage).await;
         });
     }
 }
