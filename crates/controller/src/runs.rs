@@ -205,7 +205,7 @@ impl Worker<'_> {
         Run { result, ..self.run.clone() }
     }
 
-    /// A try that takes its time has all it needs, so the status stops asking for a setting.
+    /// Clears a stale `NotConfigured`: a missing setting fails at once, so a slow call is really under way.
     async fn show_slow_call(&self, release: &CheckedRelease, check: &Check) -> Infallible {
         if self.run.result.reason == Reason::NotConfigured {
             tokio::time::sleep(SLOW_CALL).await;

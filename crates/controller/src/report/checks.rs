@@ -21,7 +21,7 @@ pub(super) fn alert(summary: &Summary) -> Option<ReportState> {
     if check.has_failed() {
         return Some(ReportState::CheckFailed);
     }
-    // Only once a look has taken it in, because the conditions that explain it follow the looks.
+    // Wait until a look shows the run's state. Before that, the conditions still describe the previous one.
     let awaited = check.awaited_run().map(|it| it.result.reason);
     let awaited = awaited.filter(|why| check.checks.iter().any(|it| it.result.reason == *why));
     if check.wanted().is_some() && awaited == Some(analysis::Reason::AwaitingApproval) {
@@ -55,7 +55,7 @@ pub(super) fn lines(
     check.map(results).unwrap_or_default().iter().map(line).collect()
 }
 
-/// The rows wait for the next look after each change, but the runs are known at once.
+/// Each check's result. Between a change and the next look, that of a run comes from the run itself.
 fn results(check: &CheckStatus) -> Vec<CheckResult> {
     let mut all = Vec::from_iter(check.checks.iter().map(|it| it.result.clone()));
     for run in check.run_results().into_iter().filter(|_| check.is_open() && check.at.is_none()) {

@@ -112,7 +112,7 @@ impl Run {
         self.waiver.is_some() || self.result.verdict.lets_step_end()
     }
 
-    /// Whether only a retry can give it a result, or may be quicker than its Pod.
+    /// Whether a retry would start a new Job: this one's result is lost, or its Pod cannot start.
     pub fn can_be_retried(&self) -> bool {
         !self.is_cleared()
             && matches!(self.result.reason, Reason::OutcomeUnknown | Reason::CannotStart)

@@ -129,7 +129,7 @@ impl CheckStatus {
         self.renew(now);
     }
 
-    /// Lets a retry run again what has not passed, and what belongs to the samples that it discards.
+    /// Marks the runs that a retry repeats: those that have not passed, and a failed step's load tests.
     pub(super) fn retry_runs(&mut self) {
         self.in_doubt = false;
         let mut runs = std::mem::take(&mut self.runs);
@@ -210,7 +210,7 @@ impl CheckStatus {
         self.runs.push(run);
     }
 
-    /// No look of the time before the first Pod lets that Pod move, and none of a later time stands in for one.
+    /// Entering or leaving `BeforeRelease` discards the last look, whose verdict was about the other place.
     fn move_to(&mut self, place: When, now: Timestamp) {
         let before = std::mem::replace(&mut self.watch.when, place);
         if (before == When::BeforeRelease) == (place == When::BeforeRelease) {

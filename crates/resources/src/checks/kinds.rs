@@ -35,7 +35,7 @@ impl Kind {
 }
 
 impl Fields<'_> {
-    /// Refuses the fields of other kinds. Those of a metric beside a `url` or a `preset` have words of their own.
+    /// Refuses the fields of other kinds. `url` and `preset` refuse more of them, with their own messages.
     pub(super) fn foreign_fields(&mut self, check: &CheckSpec) {
         use Kind::{Approval, Datadog, Hook, Job, PromQl};
         let Some((kind, decisive)) = Kind::of(check) else { return };
